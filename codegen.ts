@@ -1,7 +1,7 @@
 import type { CodegenConfig } from '@graphql-codegen/cli';
 
-const store = '../service/store.ts';
-const clusterStatus = '../service/cluster/cluster-status.ts';
+const store = '../../data/service/store.ts';
+const clusterStatus = '../../data/metadata/cluster/cluster-status.ts';
 
 /**
  * Generates resolver types from the schema, so that a missing or mistyped resolver does not compile.
@@ -10,7 +10,7 @@ const clusterStatus = '../service/cluster/cluster-status.ts';
 const config: CodegenConfig = {
   schema: 'schema.graphql',
   generates: {
-    'src/graphql/resolver-types.generated.ts': {
+    'src/api/graphql/resolver-types.generated.ts': {
       plugins: ['typescript', 'typescript-resolvers'],
       config: {
         contextType: './request-context.ts#RequestContext',
@@ -23,7 +23,7 @@ const config: CodegenConfig = {
         immutableTypes: true,
         strictScalars: true,
         scalars: {
-          JSON: '../json/raw.ts#RawJson',
+          JSON: '../../base/json/raw.ts#RawJson',
           CausalContext: 'string',
           SessionToken: 'string',
           Cursor: 'string',
@@ -33,12 +33,13 @@ const config: CodegenConfig = {
         mappers: {
           Entry: `${store}#Entry as StoreEntry`,
           Revision: `${store}#Entry as StoreEntry`,
-          Sibling: '../causality/cell.ts#Sibling as StoreSibling',
+          Sibling: '../../replication/causality/cell.ts#Sibling as StoreSibling',
           Receipt: `${store}#ClientReceipt`,
-          ReplicaOutcome: '../coordinator/receipt.ts#ReplicaOutcome as StoreReplicaOutcome',
+          ReplicaOutcome:
+            '../../replication/coordinator/receipt.ts#ReplicaOutcome as StoreReplicaOutcome',
           KeyCopy: `${store}#KeyCopy as StoreKeyCopy`,
-          KeyHistory: '../feed/history/past-versions.ts#KeyHistory as FoundHistory',
-          PastVersion: '../feed/history/past-versions.ts#PastVersion as FoundVersion',
+          KeyHistory: '../../data/feed/history/past-versions.ts#KeyHistory as FoundHistory',
+          PastVersion: '../../data/feed/history/past-versions.ts#PastVersion as FoundVersion',
           GetPayload: `${store}#EntryResult`,
           GetManyPayload: `${store}#GetManyResult`,
           EntryConnection: `${store}#RangeResult`,
@@ -51,31 +52,34 @@ const config: CodegenConfig = {
           EntryChanged: './resolvers/views.ts#EntryChangedEvent',
           EntryLeft: './resolvers/views.ts#EntryLeftEvent',
           PutResult: `${store}#BatchItemResult`,
-          Keyspace: '../service/keyspaces/keyspace.ts#Keyspace as StoreKeyspace',
+          Keyspace: '../../data/metadata/keyspaces/keyspace.ts#Keyspace as StoreKeyspace',
           Index: './resolvers/views.ts#IndexView',
-          IndexFailure: '../service/indexes/index-record.ts#IndexFailure as StoreIndexFailure',
+          IndexFailure:
+            '../../data/metadata/indexes/index-record.ts#IndexFailure as StoreIndexFailure',
           IndexViolation:
-            '../service/indexes/index-record.ts#IndexViolation as StoreIndexViolation',
-          AccessRule: '../rules/rule.ts#Rule',
-          AccessCheck: '../rules/explain.ts#AccessExplanation',
-          AccessRuleResult: '../rules/explain.ts#RuleExplanation',
+            '../../data/metadata/indexes/index-record.ts#IndexViolation as StoreIndexViolation',
+          AccessRule: '../../data/rules/rule.ts#Rule',
+          AccessCheck: '../../data/rules/explain.ts#AccessExplanation',
+          AccessRuleResult: '../../data/rules/explain.ts#RuleExplanation',
           Cluster: `${clusterStatus}#ClusterStatus`,
-          ClusterHealth: '../service/health/cluster-health.ts#ClusterHealth as StoreClusterHealth',
-          HealthAdvice: '../service/health/cluster-health.ts#HealthAdvice as StoreHealthAdvice',
+          ClusterHealth:
+            '../../data/metadata/cluster/cluster-health.ts#ClusterHealth as StoreClusterHealth',
+          HealthAdvice:
+            '../../data/metadata/cluster/cluster-health.ts#HealthAdvice as StoreHealthAdvice',
           ReplicaInfo: `${clusterStatus}#ReplicaView`,
-          TopologyPlan: '../topology/administration.ts#TopologyPlan as PlannedTopology',
-          ReplicaPlan: '../topology/plan-estimate.ts#ReplicaEstimate',
+          TopologyPlan: '../../data/topology/administration.ts#TopologyPlan as PlannedTopology',
+          ReplicaPlan: '../../data/topology/plan-estimate.ts#ReplicaEstimate',
           LeaderInfo: './resolvers/views.ts#LeaderView',
-          KeyRange: '../topology/range-view.ts#RangeView',
-          TopologyChange: '../topology/change-view.ts#ChangeView',
-          Caller: '../tenancy/principal.ts#Principal',
-          Tenant: '../tenancy/tenant-directory.ts#Tenant as StoreTenant',
-          IdentityProvider: '../tenancy/providers/provider-directory.ts#TenantProvider',
+          KeyRange: '../../data/topology/range-view.ts#RangeView',
+          TopologyChange: '../../data/topology/change-view.ts#ChangeView',
+          Caller: '../../security/tenancy/principal.ts#Principal',
+          Tenant: '../../security/tenancy/tenant-directory.ts#Tenant as StoreTenant',
+          IdentityProvider: '../../security/tenancy/providers/provider-directory.ts#TenantProvider',
           PushedSchema: './resolvers/views.ts#PushedSchemaView',
-          Usage: '../quotas/usage.ts#Usage as TenantUsage',
-          ApiKey: '../tenancy/api-keys.ts#ApiKey as StoreApiKey',
-          AuditRecord: '../audit/audit-record.ts#AuditRecord as StoredAuditRecord',
-          AuditConnection: '../audit/audit-log.ts#AuditPage',
+          Usage: '../../security/quotas/usage.ts#Usage as TenantUsage',
+          ApiKey: '../../security/tenancy/api-keys.ts#ApiKey as StoreApiKey',
+          AuditRecord: '../../security/audit/audit-record.ts#AuditRecord as StoredAuditRecord',
+          AuditConnection: '../../security/audit/audit-log.ts#AuditPage',
           CreatedApiKey: './resolvers/views.ts#CreatedKey',
         },
         useTypeImports: true,

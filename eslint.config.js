@@ -87,7 +87,7 @@ export default defineConfig(
   },
   {
     // The rule overflows the stack on the recursive list types of graphql-js.
-    files: ['src/graphql/models/**/*.ts', 'src/graphql/role-schema.ts'],
+    files: ['src/api/{compiler,graphql/models}/**/*.ts', 'src/api/graphql/role-schema.ts'],
     rules: { '@typescript-eslint/no-unsafe-class-instance-assignment': 'off' },
   },
   {

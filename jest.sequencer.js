@@ -4,8 +4,7 @@ import { longFiles, slowFiles, staticFiles } from './jest.suites.js';
 /** @typedef {{ readonly path: string, readonly context?: { config: { globals: object } } }} Test */
 
 const isFile = (path, name) => path.endsWith(`/test/${name}.test.ts`);
-const isSlow = (path) =>
-  path.endsWith('.slow.test.ts') || slowFiles.some((name) => isFile(path, name));
+const isSlow = (path) => path.endsWith('.slow.test.ts');
 
 const suites = {
   fast: (test) => !suites.slow(test) && !suites.static(test),

@@ -1,5 +1,5 @@
-import type { AssembledStore } from '../src/assembly/store.ts';
-import { StoreError } from '../src/errors.ts';
+import type { AssembledStore } from '../src/app/assembly/store.ts';
+import { StoreError } from '../src/base/errors.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { waitUntilHealthy, openStore } from '../test/support/store.ts';
 import { defaultTimeouts } from '../test/support/timeouts.ts';

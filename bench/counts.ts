@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { compileSchema } from '../src/graphql/models/compile/compile-schema.ts';
-import { GatewayBudget } from '../src/quotas/gateway-budget.ts';
-import { createQueryRunner } from '../src/graphql/models/queries/runner.ts';
-import { createExecutableSchema } from '../src/graphql/schema.ts';
-import { keyspaceFor } from '../src/models/model-keyspace.ts';
-import { systemClock } from '../src/runtime/clock.ts';
-import { systemRandom } from '../src/runtime/random.ts';
+import { compileSchema } from '../src/api/compiler/compile-schema.ts';
+import { GatewayBudget } from '../src/security/quotas/gateway-budget.ts';
+import { createQueryRunner } from '../src/api/query-runner/runner.ts';
+import { createExecutableSchema } from '../src/api/graphql/schema.ts';
+import { keyspaceFor } from '../src/data/models/model-keyspace.ts';
+import { systemClock } from '../src/base/runtime/clock.ts';
+import { systemRandom } from '../src/base/runtime/random.ts';
 import { withOverrides } from '../test/simulation/controls/stores.ts';
 import { openOverMemory } from '../test/support/over-memory.ts';
 import { keyAt } from './harness/load.ts';

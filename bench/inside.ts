@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
-import { openQuotas } from '../src/assembly/quotas.ts';
-import { openTenancy } from '../src/assembly/tenancy.ts';
-import { checkConfig } from '../src/config/config.ts';
-import { IdleScheduler } from '../src/runtime/idle-scheduler.ts';
+import { openQuotas } from '../src/app/assembly/quotas.ts';
+import { openTenancy } from '../src/app/assembly/tenancy.ts';
+import { checkConfig } from '../src/base/config/config.ts';
+import { IdleScheduler } from '../src/base/runtime/idle-scheduler.ts';
 import { startMemoryEdge } from '../test/support/edge.ts';
 import { openOverMemory } from '../test/support/over-memory.ts';
 import { keyAt, secretAt } from './harness/load.ts';

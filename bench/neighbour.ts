@@ -1,8 +1,8 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { startGateway } from '../src/assembly/gateway.ts';
-import { checkConfig } from '../src/config/config.ts';
-import { silentLog } from '../src/runtime/log.ts';
+import { startGateway } from '../src/app/assembly/gateway.ts';
+import { checkConfig } from '../src/base/config/config.ts';
+import { silentLog } from '../src/base/runtime/log.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { median } from './harness/table.ts';
 import type { ClientStats, PacedJob } from './paced-client.ts';

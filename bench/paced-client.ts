@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { seededRandom } from '../src/runtime/random.ts';
+import { seededRandom } from '../src/base/runtime/random.ts';
 
 /**
  * A job for the open-loop client of the noisy neighbor benchmark, sent by its parent process.

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
-import { StoreError } from '../src/errors.ts';
-import { seededRandom } from '../src/runtime/random.ts';
+import { StoreError } from '../src/base/errors.ts';
+import { seededRandom } from '../src/base/runtime/random.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { openStore } from '../test/support/store.ts';
 import { openDelayProxy } from './delay-proxy.ts';

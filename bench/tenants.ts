@@ -1,7 +1,7 @@
-import { startGateway } from '../src/assembly/gateway.ts';
-import { openTenancy, type Tenancy } from '../src/assembly/tenancy.ts';
-import { checkConfig, type Config } from '../src/config/config.ts';
-import { silentLog } from '../src/runtime/log.ts';
+import { startGateway } from '../src/app/assembly/gateway.ts';
+import { openTenancy, type Tenancy } from '../src/app/assembly/tenancy.ts';
+import { checkConfig, type Config } from '../src/base/config/config.ts';
+import { silentLog } from '../src/base/runtime/log.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { openStore } from '../test/support/store.ts';
 import { defaultTimeouts } from '../test/support/timeouts.ts';

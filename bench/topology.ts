@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { seededRandom } from '../src/runtime/random.ts';
+import { seededRandom } from '../src/base/runtime/random.ts';
 import { startTestCluster } from '../test/support/cluster.ts';
 import { Quorate } from '../test/support/quorate.ts';
 import { fill } from './harness/fill.ts';

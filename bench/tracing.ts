@@ -1,9 +1,9 @@
 // Measures the overhead of tracing hooks on an untraced request: `npm run bench:tracing`.
 //
 // It passes each hook as often as a QUORUM put does: 1 request, 1 field, 1 coordinator operation and 3 replica calls.
-import { traced } from '../src/coordinator/traced.ts';
-import { tracedCall } from '../src/replica/guard/traced-call.ts';
-import { noTracing } from '../src/runtime/tracing.ts';
+import { traced } from '../src/replication/coordinator/traced.ts';
+import { tracedCall } from '../src/replication/replica/guard/traced-call.ts';
+import { noTracing } from '../src/base/runtime/tracing.ts';
 
 const rounds = 2_000_000;
 const receipt = {

@@ -83,5 +83,5 @@ const tables = [
   ),
   printTable('foldings', 'The full case folding of characters that do not decompose.', foldings),
 ];
-const target = new URL('../src/indexing/fold-tables.generated.ts', import.meta.url);
+const target = new URL('../src/replication/indexing/fold-tables.generated.ts', import.meta.url);
 writeFileSync(target, [header, ...tables].join('\n'));

@@ -2,15 +2,15 @@
 import cluster from 'node:cluster';
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
-import { UsageError } from './cli/args.ts';
-import { printable } from './cli/output/printable.ts';
-import { commands, generalHelp, isCommand } from './cli/help.ts';
-import { handleOutputError } from './cli/output/output-error.ts';
-import { runCommand } from './cli/run.ts';
-import type { CliContext } from './cli/context.ts';
-import { parseBoolean } from './config/booleans.ts';
-import { systemClock } from './runtime/clock.ts';
-import { systemRandom } from './runtime/random.ts';
+import { UsageError } from './app/cli/args.ts';
+import { printable } from './app/cli/output/printable.ts';
+import { commands, generalHelp, isCommand } from './app/cli/help.ts';
+import { handleOutputError } from './app/cli/output/output-error.ts';
+import { runCommand } from './app/cli/run.ts';
+import type { CliContext } from './app/cli/context.ts';
+import { parseBoolean } from './base/config/booleans.ts';
+import { systemClock } from './base/runtime/clock.ts';
+import { systemRandom } from './base/runtime/random.ts';
 
 async function main(args: readonly string[], ctx: CliContext): Promise<number> {
   const [command, ...rest] = args;
@@ -32,7 +32,7 @@ async function main(args: readonly string[], ctx: CliContext): Promise<number> {
 }
 
 async function runWorker(): Promise<number> {
-  return (await import('./cli/server/worker.ts')).workerCommand(ctx);
+  return (await import('./app/cli/server/worker.ts')).workerCommand(ctx);
 }
 
 /**

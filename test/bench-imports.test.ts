@@ -28,6 +28,6 @@ test('every name that the benchmarks import exists', () => {
 });
 
 test('control: a missing export is detected', () => {
-  const text = "import { StoreError, gone } from '../src/errors.ts';";
+  const text = "import { StoreError, gone } from '../src/base/errors.ts';";
   expect(missingIn('bench/a.ts', text)).toEqual(['bench/a.ts: gone']);
 });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { buildSchema, isEnumType } from 'graphql';
-import { levels } from '../src/service/levels.ts';
+import { levels } from '../src/data/metadata/levels.ts';
 import { plantedViolations, validTree } from './fixtures/tidy-violations.ts';
 import { rules, violations } from './tidy/rules.ts';
 import type { SourceTree } from './tidy/source.ts';
@@ -23,7 +23,7 @@ describe('source rules', () => {
   const found = violations(files);
 
   test('all of src and the client are checked', () => {
-    expect(Object.keys(files)).toContain('src/causality/cell.ts');
+    expect(Object.keys(files)).toContain('src/replication/causality/cell.ts');
     expect(Object.keys(files)).toContain('packages/client/src/react/use-entry.ts');
     expect(Object.keys(files).length).toBeGreaterThan(20);
   });

@@ -2,9 +2,9 @@ import type pg from 'pg';
 import {
   shouldSendBatch,
   type InFlightBatch,
-} from '../../src/replica/postgres/batching/in-flight.ts';
-import { PreparedStatements } from '../../src/replica/postgres/connection/prepared.ts';
-import type { Statement } from '../../src/replica/postgres/statements/statements.ts';
+} from '../../src/replication/replica/postgres/batching/in-flight.ts';
+import { PreparedStatements } from '../../src/replication/replica/postgres/connection/prepared.ts';
+import type { Statement } from '../../src/replication/replica/postgres/statements/statements.ts';
 
 export type Reply = readonly unknown[];
 interface Call {

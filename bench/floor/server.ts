@@ -4,24 +4,27 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import type * as graphql from 'graphql';
 import pg from 'pg';
-import { noSizeLimit } from '../../src/replica/postgres/batching/result-size.ts';
-import { readCells, type Statement } from '../../src/replica/postgres/statements/statements.ts';
+import { noSizeLimit } from '../../src/replication/replica/postgres/batching/result-size.ts';
+import {
+  readCells,
+  type Statement,
+} from '../../src/replication/replica/postgres/statements/statements.ts';
 import {
   rowSeparator,
   scanCells,
   digestCells,
-} from '../../src/replica/postgres/statements/scan-statements.ts';
+} from '../../src/replication/replica/postgres/statements/scan-statements.ts';
 import {
   keepNewestCells,
   swapCells,
-} from '../../src/replica/postgres/statements/write-statements.ts';
-import { acceptCells } from '../../src/replica/postgres/statements/accept-statement.ts';
-import { RequestScheduler } from '../../src/gateway/request-scheduler.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { fieldSeparator } from '../../src/replica/postgres/calls/rows.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { tokenOf } from '../../src/placement/token.ts';
+} from '../../src/replication/replica/postgres/statements/write-statements.ts';
+import { acceptCells } from '../../src/replication/replica/postgres/statements/accept-statement.ts';
+import { RequestScheduler } from '../../src/api/gateway/request-scheduler.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { fieldSeparator } from '../../src/replication/replica/postgres/calls/rows.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
 import { filler, keyAt } from '../harness/load.ts';
 import { Lane, type Reply } from './lane.ts';
 

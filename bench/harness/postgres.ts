@@ -8,11 +8,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
-import { embeddedProvider } from '../../src/local-cluster/embedded-cluster.ts';
-import { createReplicaSpecs } from '../../src/local-cluster/cluster.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
+import { embeddedProvider } from '../../src/app/local-cluster/embedded-cluster.ts';
+import { createReplicaSpecs } from '../../src/app/local-cluster/cluster.ts';
 
 /** Durable Postgres servers, with the same build and settings for every contender. */
 export interface Databases {

@@ -2,14 +2,14 @@ import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { getIntrospectionQuery, parse } from 'graphql';
-import { compileSchema } from '../../src/graphql/models/compile/compile-schema.ts';
-import { createExecutableSchema } from '../../src/graphql/schema.ts';
+import { compileSchema } from '../../src/api/compiler/compile-schema.ts';
+import { createExecutableSchema } from '../../src/api/graphql/schema.ts';
 import {
   defaultSchemaCacheBytes,
   SchemaCache,
-} from '../../src/graphql/tenant-schemas/schema-cache.ts';
-import type { TenantSchema } from '../../src/graphql/tenant-schemas/tenant-schema.ts';
-import type { PushedSchema } from '../../src/service/schemas/schema-records.ts';
+} from '../../src/api/graphql/tenant-schemas/schema-cache.ts';
+import type { TenantSchema } from '../../src/api/graphql/tenant-schemas/tenant-schema.ts';
+import type { PushedSchema } from '../../src/data/schemas/pushes/schema-records.ts';
 import { median } from '../harness/table.ts';
 
 const tenants = 1_000;

@@ -10,7 +10,7 @@ import { filler, keyAt } from '../harness/load.ts';
 import { postJson } from '../harness/post.ts';
 import { startServer, type Server } from '../harness/process.ts';
 import { etcdBank } from '../transactions/banks.ts';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
 
 /** Keys have 12 characters, so a key's base64 is a prefix of its value's. */
 const pair = '"key":"([^"]+)".-"value":"([^"]+)"';

@@ -1,6 +1,6 @@
 import { chmodSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Rule } from '../../src/rules/rule.ts';
+import type { Rule } from '../../src/data/rules/rule.ts';
 import type { Running, Template } from '../harness/contender.ts';
 import { send } from '../harness/fill.ts';
 import { filler, keyAt, userAt } from '../harness/load.ts';

@@ -1,6 +1,6 @@
 import type { Load } from '../harness/load.ts';
 import { median } from '../harness/table.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { BusyError, type Bank, type Posting } from './banks.ts';
 import type { Strategy } from './strategies.ts';
 

@@ -1,4 +1,4 @@
-import { type CommandName, commandHelp, commands, generalHelp } from '../../src/cli/help.ts';
+import { type CommandName, commandHelp, commands, generalHelp } from '../../src/app/cli/help.ts';
 import { joinBlocks } from './markdown.ts';
 
 /** Renders the output of `--help` for the program and each of its commands. */

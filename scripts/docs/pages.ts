@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { buildSchema } from 'graphql';
-import { configSchema } from '../../src/config/schema.ts';
+import { configSchema } from '../../src/base/config/schema.ts';
 import { renderCliReference } from './cli.ts';
 import { renderGraphqlReference } from './graphql.ts';
 import { renderSettings } from './settings.ts';
@@ -21,8 +21,8 @@ export function renderReferencePages(): readonly GeneratedFile[] {
   );
   return [
     toFile('graphql', 'schema.graphql', renderGraphqlReference(schema)),
-    toFile('cli', 'the help texts in src/cli', renderCliReference()),
-    toFile('settings', 'src/config and scripts/docs/settings-template.md', settings),
+    toFile('cli', 'the help texts in src/app/cli', renderCliReference()),
+    toFile('settings', 'src/base/config and scripts/docs/settings-template.md', settings),
   ];
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { ada, admin, bob, codeOf, keysOf, withAccess } from './support.ts';
 
 const readWhen = (when) => [{ keys: '**', allow: ['READ'], when }];

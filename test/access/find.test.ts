@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { verifySession } from '../../src/service/sessions/session-token.ts';
+import { verifySession } from '../../src/data/service/sessions/session-token.ts';
 import { ada, admin, bob, codeOf, keysOf, user, withAccess } from './support.ts';
 
 /** Runs the body with an index on `/n`, and a `find` that takes plain values. */

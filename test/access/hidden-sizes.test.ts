@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { LookupMemory } from '../../src/access/lookups/lookup-memory.ts';
-import { createModelSchema } from '../../src/graphql/models/model-schema.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
+import { LookupMemory } from '../../src/security/access/lookups/lookup-memory.ts';
+import { createModelSchema } from '../../src/api/graphql/models/model-schema.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
 import { simulated } from '../feed/simulated.ts';
 import { connect } from '../graphql/models/push/support.ts';
 import {

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { IndexScanLimit } from '../../src/access/store/index-scan-limit.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
-import { signPosition } from '../../src/service/indexes/index-cursors.ts';
-import { createSigner } from '../../src/service/signing/signer.ts';
+import { IndexScanLimit } from '../../src/security/access/store/index-scan-limit.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
+import { signPosition } from '../../src/data/service/indexes/index-cursors.ts';
+import { createSigner } from '../../src/data/service/signing/signer.ts';
 
 const signer = createSigner(['a key that is long enough for a signer']);
 const keyspace = { tenant: 't', storageName: 's' };

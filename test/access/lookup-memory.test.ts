@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { View } from '../../src/access/feed/view.ts';
-import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
+import { View } from '../../src/security/access/feed/view.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
 import { ada, admin, codeOf, follow, keysOf, withAccess } from './support.ts';
 
 const when = "get('members', id).open";

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { LookupReader } from '../../src/access/lookups/lookup-reader.ts';
-import { Lookups } from '../../src/access/lookups/lookups.ts';
+import { LookupReader } from '../../src/security/access/lookups/lookup-reader.ts';
+import { Lookups } from '../../src/security/access/lookups/lookups.ts';
 import { me } from '../support/bench.ts';
 import { delayNextRead, openCache } from '../service/cache/support.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { QueryFields } from '../../src/access/query-fields.ts';
-import { UserRequest } from '../../src/access/user-request.ts';
-import { positionIn, select } from '../../src/indexing/selection.ts';
-import { JsonInput } from '../../src/rules/json-input.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { QueryFields } from '../../src/security/access/query-fields.ts';
+import { UserRequest } from '../../src/security/access/user-request.ts';
+import { positionIn, select } from '../../src/replication/indexing/selection.ts';
+import { JsonInput } from '../../src/data/rules/json-input.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { ada } from './support.ts';
 
 const scalar = (name) => ({ kind: 'scalar', name });

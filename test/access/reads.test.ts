@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { revisionOf } from '../../src/service/entry.ts';
+import { revisionOf } from '../../src/data/service/entry.ts';
 import { ada, admin, bob, codeOf, keysOf, user, valuesOf, visitor, withAccess } from './support.ts';
 
 describe('get', () => {

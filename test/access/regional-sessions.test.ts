@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { assembleAccess } from '../../src/assembly/access.ts';
-import { Mirrors } from '../../src/assembly/mirrors.ts';
+import { assembleAccess } from '../../src/app/assembly/access.ts';
+import { Mirrors } from '../../src/app/assembly/mirrors.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 

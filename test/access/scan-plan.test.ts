@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { intersectBounds, planScan, rangesOf } from '../../src/access/scan-plan.ts';
-import { keyAfter, prefixBounds } from '../../src/placement/key-bounds.ts';
-import { compileRules } from '../../src/rules/compile.ts';
-import { decide } from '../../src/rules/decide.ts';
-import { matchPattern } from '../../src/rules/pattern.ts';
+import { intersectBounds, planScan, rangesOf } from '../../src/security/access/scan-plan.ts';
+import { keyAfter, prefixBounds } from '../../src/replication/placement/key-bounds.ts';
+import { compileRules } from '../../src/data/rules/compile.ts';
+import { decide } from '../../src/data/rules/decide.ts';
+import { matchPattern } from '../../src/data/rules/pattern.ts';
 
 const requester = {
   claims: { sub: 'a', org: { id: 'b' } },

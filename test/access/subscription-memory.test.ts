@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { assembleAccess } from '../../src/assembly/access.ts';
+import { assembleAccess } from '../../src/app/assembly/access.ts';
 import { simulated } from '../feed/simulated.ts';
 import { admin, ada, follow } from './support.ts';
 

@@ -1,5 +1,5 @@
-import { assembleAccess } from '../../src/assembly/access.ts';
-import { withSignedWriteIds } from '../../src/service/signing/signed-write-ids.ts';
+import { assembleAccess } from '../../src/app/assembly/access.ts';
+import { withSignedWriteIds } from '../../src/data/service/signing/signed-write-ids.ts';
 import { simulated } from '../feed/simulated.ts';
 
 export const admin = { tenant: 't', role: 'ADMIN' };

@@ -1,6 +1,6 @@
-import { intentOf } from '../../src/causality/cell.ts';
-import { StoreError } from '../../src/errors.ts';
-import { revisionOf } from '../../src/service/entry.ts';
+import { intentOf } from '../../src/replication/causality/cell.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { revisionOf } from '../../src/data/service/entry.ts';
 import { admin, rules, withAccess } from './support.ts';
 
 const linearizable = { minimumWriteLevel: 'LINEARIZABLE', defaultWriteLevel: 'LINEARIZABLE' };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { isInConflict } from '../../src/service/entry.ts';
-import { verifyContext } from '../../src/service/signing/signed-values.ts';
+import { isInConflict } from '../../src/data/service/entry.ts';
+import { verifyContext } from '../../src/data/service/signing/signed-values.ts';
 import { servicesOf } from '../graphql/models/support.ts';
 import { admin, withGateways } from '../graphql/models/push/support.ts';
 import { ada, codeOf } from './support.ts';

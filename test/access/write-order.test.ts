@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
-import { WriteResults } from '../../src/access/lookups/write-results.ts';
-import { JsonInput } from '../../src/rules/json-input.ts';
+import { WriteResults } from '../../src/security/access/lookups/write-results.ts';
+import { JsonInput } from '../../src/data/rules/json-input.ts';
 import { ada, admin, codeOf } from './support.ts';
 import { absent, equals, put, remove, valuesIn, withTransactions } from './transaction-support.ts';
 

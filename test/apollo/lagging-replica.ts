@@ -1,9 +1,9 @@
-import { startGateway, type Gateway } from '../../src/assembly/gateway.ts';
-import { checkConfig } from '../../src/config/config.ts';
-import { createTopology } from '../../src/placement/membership.ts';
-import { createPlacement } from '../../src/placement/preference-list.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { startGateway, type Gateway } from '../../src/app/assembly/gateway.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
+import { createTopology } from '../../src/replication/placement/membership.ts';
+import { createPlacement } from '../../src/replication/placement/preference-list.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { addresses, send, type Edge } from '../support/edge.ts';
 import { eventually } from '../support/store.ts';

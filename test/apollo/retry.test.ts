@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { CombinedGraphQLErrors, ServerError } from '@apollo/client/errors';
 import { retryLink, retryPolicy } from '../../packages/client/src/quorate-link.ts';
-import { errorTable } from '../../src/errors.ts';
+import { errorTable } from '../../src/base/errors.ts';
 import { createManualGateway, sendThrough, type LinkResult } from './links.ts';
 
 const get = '{ get(keyspace: "demo", key: "k") { writeId } }';

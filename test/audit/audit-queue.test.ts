@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { AuditQueue } from '../../src/audit/audit-queue.ts';
-import { toAuditRecord, type AuditRecord } from '../../src/audit/audit-record.ts';
+import { AuditQueue } from '../../src/security/audit/audit-queue.ts';
+import { toAuditRecord, type AuditRecord } from '../../src/security/audit/audit-record.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const throttle = { burst: 2, everyMs: 1_000, maxPending: 3 };

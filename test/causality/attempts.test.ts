@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
 import {
   emptyCell,
   join,
@@ -7,13 +7,13 @@ import {
   seenOf,
   visibleVersions,
   withOutcome,
-} from '../../src/causality/cell.ts';
-import { deletedAtMs } from '../../src/causality/deleted-at.ts';
-import { settlementId } from '../../src/causality/outcomes.ts';
-import { compose } from '../../src/coordinator/write/compose.ts';
-import { HybridClock } from '../../src/runtime/hybrid-clock.ts';
+} from '../../src/replication/causality/cell.ts';
+import { deletedAtMs } from '../../src/replication/causality/deleted-at.ts';
+import { settlementId } from '../../src/replication/causality/outcomes.ts';
+import { compose } from '../../src/replication/coordinator/write/compose.ts';
+import { HybridClock } from '../../src/base/runtime/hybrid-clock.ts';
 import { ManualClock } from '../support/manual-clock.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 
 const clock = new ManualClock();
 const hybridClock = new HybridClock(clock);

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { visibleVersions, type Cell, type Sibling } from '../../src/causality/cell.ts';
-import { settlementId, type Settlement } from '../../src/causality/outcomes.ts';
-import { planRound, type Operation } from '../../src/paxos/proposer.ts';
+import { visibleVersions, type Cell, type Sibling } from '../../src/replication/causality/cell.ts';
+import { settlementId, type Settlement } from '../../src/replication/causality/outcomes.ts';
+import { planRound, type Operation } from '../../src/replication/paxos/proposer.ts';
 
 /**
  * Write `w` replaced `v` on a partitioned replica. Elsewhere, `v` was renewed in preparation for fencing `w`. This cell

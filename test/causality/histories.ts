@@ -6,9 +6,9 @@ import {
   seenOf,
   write,
   type Cell,
-} from '../../src/causality/cell.ts';
-import { nextCounter } from '../../src/causality/minting.ts';
-import { formatDot } from '../../src/causality/dot.ts';
+} from '../../src/replication/causality/cell.ts';
+import { nextCounter } from '../../src/replication/causality/minting.ts';
+import { formatDot } from '../../src/replication/causality/dot.ts';
 
 /** A reachable cell, with the ground truth of which versions it has seen. */
 export interface Reached {

@@ -7,10 +7,10 @@ import {
   seenOf,
   write,
   type Cell,
-} from '../../src/causality/cell.ts';
-import { nextCounter } from '../../src/causality/minting.ts';
-import { mayAdvance } from '../../src/paxos/acceptor.ts';
-import { planRound } from '../../src/paxos/proposer.ts';
+} from '../../src/replication/causality/cell.ts';
+import { nextCounter } from '../../src/replication/causality/minting.ts';
+import { mayAdvance } from '../../src/replication/paxos/acceptor.ts';
+import { planRound } from '../../src/replication/paxos/proposer.ts';
 
 /** A reachable cell, with the write IDs that it has seen. */
 export interface Reached {

@@ -1,6 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { isTombstone, join, type Cell, type Sibling } from '../../src/causality/cell.ts';
-import { withoutOldTombstones } from '../../src/causality/minting.ts';
+import {
+  isTombstone,
+  join,
+  type Cell,
+  type Sibling,
+} from '../../src/replication/causality/cell.ts';
+import { withoutOldTombstones } from '../../src/replication/causality/minting.ts';
 
 const at = (counter: number, more: Partial<Sibling> = {}): Sibling => ({
   dot: { actor: 'a', counter },

@@ -24,7 +24,7 @@ test('the fast, slow and static suites together run every file exactly once', ()
 });
 
 test('a slow file runs when the command line names it', () => {
-  expect(filesOf('', true)).toContain(resolve('test/simulation/controls.test.ts'));
+  expect(filesOf('', true)).toContain(resolve('test/simulation/controls.slow.test.ts'));
 });
 
 test('an unknown suite is rejected', () => {

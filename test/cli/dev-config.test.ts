@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { formatBanner } from '../../src/cli/server/banner.ts';
-import { loadDevConfig } from '../../src/cli/server/dev-config.ts';
+import { formatBanner } from '../../src/app/cli/server/banner.ts';
+import { loadDevConfig } from '../../src/app/cli/server/dev-config.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-dev-config-'));
 const file = join(directory, 'quorate.yaml');

@@ -4,8 +4,8 @@ import {
   leadingArguments,
   parseCommandLine,
   parseFlags,
-} from '../../src/cli/args.ts';
-import { commandHelp, commands, generalHelp } from '../../src/cli/help.ts';
+} from '../../src/app/cli/args.ts';
+import { commandHelp, commands, generalHelp } from '../../src/app/cli/help.ts';
 
 const longLines = (text) => text.split('\n').filter((line) => line.length > 100);
 

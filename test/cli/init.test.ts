@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { initCommand, packageNameFor } from '../../src/cli/init/init.ts';
+import { initCommand, packageNameFor } from '../../src/app/cli/init/init.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-init-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));

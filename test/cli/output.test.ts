@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@jest/globals';
-import { handleOutputError } from '../../src/cli/output/output-error.ts';
+import { handleOutputError } from '../../src/app/cli/output/output-error.ts';
 
 const program = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { pauseError } from '../../src/cli/maintenance/pause.ts';
+import { pauseError } from '../../src/app/cli/maintenance/pause.ts';
 
 test('a failed pause reports that nothing is paused only if it was undone everywhere', () => {
   const failures = ['replica-3: unreachable'];

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { resize } from '../../src/cli/server/resize.ts';
-import { StoreError } from '../../src/errors.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { resize } from '../../src/app/cli/server/resize.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startMemoryEdge } from '../support/edge.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { getAdvice } from '../../src/cli/maintenance/status-advice.ts';
+import { getAdvice } from '../../src/app/cli/maintenance/status-advice.ts';
 
 const member = (id, state = 'UP', clockSkewMs = 0) => ({
   id,

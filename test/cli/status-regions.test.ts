@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { getAdvice } from '../../src/cli/maintenance/status-advice.ts';
-import type { StatusReport } from '../../src/cli/maintenance/status-report.ts';
+import { getAdvice } from '../../src/app/cli/maintenance/status-advice.ts';
+import type { StatusReport } from '../../src/app/cli/maintenance/status-report.ts';
 
 test('status warns against replacing a region that may only be cut off', () => {
   const adviceFor = (states: readonly string[]): string => {

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
-import { formatStatus } from '../../src/cli/maintenance/status.ts';
-import { fetchGatewayStatus } from '../../src/cli/maintenance/status-report.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { formatStatus } from '../../src/app/cli/maintenance/status.ts';
+import { fetchGatewayStatus } from '../../src/app/cli/maintenance/status-report.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 
 const replica = (id, state, ownedPartitions) => ({
   ...{ id, state, ownedPartitions, zone: null, incarnation: '', reason: null },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { formatDuration, formatTable } from '../../src/cli/output/table.ts';
+import { formatDuration, formatTable } from '../../src/app/cli/output/table.ts';
 
 describe('formatTable', () => {
   const columns = ['NAME', { title: 'SIZE', align: 'right' }, 'IS'] as const;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { UsageError } from '../../src/cli/args.ts';
-import { commands } from '../../src/cli/help.ts';
+import { UsageError } from '../../src/app/cli/args.ts';
+import { commands } from '../../src/app/cli/help.ts';
 import { runAt } from '../support/command.ts';
 
 /** No command gets far enough to contact it. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { WorkerMetrics } from '../../src/cli/server/worker-metrics.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { WorkerMetrics } from '../../src/app/cli/server/worker-metrics.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 
 function snapshot(requests: number) {
   const metrics = createMetrics();

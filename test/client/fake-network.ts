@@ -1,9 +1,9 @@
 import { selects } from '../../packages/client/src/sync/key-order.ts';
-import { parseExact } from '../../src/graphql/extensions/store/json.ts';
-import { toFilter } from '../../src/graphql/models/queries/arguments.ts';
-import { foldCase } from '../../src/indexing/fold-case.ts';
-import { positionIn, select } from '../../src/indexing/selection.ts';
-import { matches } from '../../src/queries/matches.ts';
+import { parseExact } from '../../src/base/json/exact-values.ts';
+import { toFilter } from '../../src/api/graphql/models/queries/arguments.ts';
+import { foldCase } from '../../src/replication/indexing/fold-case.ts';
+import { positionIn, select } from '../../src/replication/indexing/selection.ts';
+import { matches } from '../../src/data/queries/matches.ts';
 
 /** An unsigned JWT. Each user is a tenant, unless `claims` says otherwise. */
 export function tokenOf(user: string, claims = {}): string {

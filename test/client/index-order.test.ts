@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { comparePositions, createMatcher } from '../../packages/client/src/sync/index-order.ts';
-import { positionIn, select } from '../../src/indexing/selection.ts';
-import { termAt } from '../../src/indexing/terms.ts';
-import { compareKeys } from '../../src/placement/key-order.ts';
+import { positionIn, select } from '../../src/replication/indexing/selection.ts';
+import { termAt } from '../../src/replication/indexing/terms.ts';
+import { compareKeys } from '../../src/replication/placement/key-order.ts';
 
 const strings = ['', 'a', 'ab', 'a\0', 'a\u0002', 'a\u0004', 'é', '\uffff', '😀', '10', '9'];
 const numbers = [0, -0, 1, -1, 9, 10, 0.1, -0.25, 1e21, -1e21, 1e-7, 5e-324, 2 ** 53, 1.5e300];

@@ -1,6 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { ConfigError, checkConfig, parseConfig, withoutPassword } from '../../src/config/config.ts';
+import {
+  ConfigError,
+  checkConfig,
+  parseConfig,
+  withoutPassword,
+} from '../../src/base/config/config.ts';
 
 const key = 'k'.repeat(32);
 const replicas = ['a', 'b', 'c'].map((id) => ({ id, url: `postgres://u:p@${id}.example/db` }));

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { readTrustedDocuments } from '../../src/assembly/trusted-documents.ts';
-import { loadConfig } from '../../src/cli/config-file.ts';
+import { readTrustedDocuments } from '../../src/app/assembly/trusted-documents.ts';
+import { loadConfig } from '../../src/app/cli/config-file.ts';
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'quorate-documents-'))));

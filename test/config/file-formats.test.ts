@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { ConfigError, parseConfig } from '../../src/config/config.ts';
-import { decodeText } from '../../src/config/text-file.ts';
+import { ConfigError, parseConfig } from '../../src/base/config/config.ts';
+import { decodeText } from '../../src/base/config/text-file.ts';
 
 const key = 'k'.repeat(32);
 const env = { QUORATE_PG_PASSWORD: 'p', QUORATE_SIGNING_KEY: key };

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { ReplicaFollower } from '../../src/assembly/follow-replicas.ts';
-import { loadConfig, createReplicaReader } from '../../src/cli/config-file.ts';
+import { ReplicaFollower } from '../../src/app/assembly/follow-replicas.ts';
+import { loadConfig, createReplicaReader } from '../../src/app/cli/config-file.ts';
 import { Bench } from '../support/bench.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { bootstrap } from '../../src/assembly/bootstrap.ts';
-import { completeConfig } from '../../src/cli/config-file.ts';
-import { parseConfig } from '../../src/config/config.ts';
+import { bootstrap } from '../../src/app/assembly/bootstrap.ts';
+import { completeConfig } from '../../src/app/cli/config-file.ts';
+import { parseConfig } from '../../src/base/config/config.ts';
 import { memoryReplicas, openSite } from '../cli/backup/cluster.ts';
 import { capturedLog } from '../support/captured-log.ts';
 import { memoryTenants } from '../support/memory-records.ts';

@@ -2,20 +2,20 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { buildSchema, isEnumType, isInputObjectType } from 'graphql';
 import { pino } from 'pino';
-import { bootstrap } from '../../src/assembly/bootstrap.ts';
+import { bootstrap } from '../../src/app/assembly/bootstrap.ts';
 import {
   checkConfig,
   ConfigError,
   type Config,
   type ConfigInput,
-} from '../../src/config/config.ts';
-import { keyspaceSchema } from '../../src/config/keyspaces.ts';
+} from '../../src/base/config/config.ts';
+import { keyspaceSchema } from '../../src/base/config/keyspaces.ts';
 import {
   checkSettings,
   settingsWithDefaults,
-} from '../../src/service/keyspaces/keyspace-record.ts';
-import type { KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import { StoreError } from '../../src/errors.ts';
+} from '../../src/data/metadata/keyspaces/keyspace-record.ts';
+import type { KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { memoryTenants } from '../support/memory-records.ts';
 import { openOverMemory } from '../support/over-memory.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { bootstrap } from '../../src/assembly/bootstrap.ts';
-import { StoreError } from '../../src/errors.ts';
+import { bootstrap } from '../../src/app/assembly/bootstrap.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { capturedLog } from '../support/captured-log.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { memoryTenants } from '../support/memory-records.ts';

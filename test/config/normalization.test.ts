@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { parseConfig, withoutPassword } from '../../src/config/config.ts';
-import { passwordCandidates } from '../../src/config/url-credentials.ts';
-import { configWarnings } from '../../src/config/warnings.ts';
+import { parseConfig, withoutPassword } from '../../src/base/config/config.ts';
+import { passwordCandidates } from '../../src/base/config/url-credentials.ts';
+import { configWarnings } from '../../src/base/config/warnings.ts';
 
 const signingKeys = `signingKeys: [${'k'.repeat(32)}]`;
 const withUrls = (urls, env = {}) => {

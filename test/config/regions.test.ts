@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { checkConfig, withEnvironment } from '../../src/config/config.ts';
+import { checkConfig, withEnvironment } from '../../src/base/config/config.ts';
 
 const replica = (id, region) => ({ id, region, url: `postgres://u:p@${id}.example/db` });
 const replicas = [replica('a', 'eu'), replica('b', 'eu'), replica('c', 'us')];

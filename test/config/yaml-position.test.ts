@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { createLocator } from '../../src/config/yaml-position.ts';
-import { parseYaml } from '../../src/config/yaml.ts';
+import { createLocator } from '../../src/base/config/yaml-position.ts';
+import { parseYaml } from '../../src/base/config/yaml.ts';
 
 /** Returns the position of "@" in a text. */
 function positionOfMark(text) {

@@ -4,7 +4,7 @@ import { RequestError } from '../../console/src/api/client.ts';
 import { suggestPaths, toPath } from '../../console/src/indexes/field-paths.ts';
 import { refusedInput } from '../../console/src/indexes/index-error.ts';
 import { addPage, notVerified } from '../../console/src/indexes/verification.ts';
-import { checkIndex } from '../../src/indexing/definition.ts';
+import { checkIndex } from '../../src/replication/indexing/definition.ts';
 
 describe('suggested paths', () => {
   test('are the scalar fields of the sample, most frequent first', () => {

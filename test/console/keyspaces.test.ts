@@ -8,8 +8,8 @@ import {
   valuesOf,
 } from '../../console/src/keyspaces/settings-input.ts';
 import { initialValues, settingNames, settings } from '../../console/src/keyspaces/settings.ts';
-import { createExecutableSchema } from '../../src/graphql/schema.ts';
-import { keyspaceDefaults } from '../../src/service/keyspaces/keyspace.ts';
+import { createExecutableSchema } from '../../src/api/graphql/schema.ts';
+import { keyspaceDefaults } from '../../src/data/metadata/keyspaces/keyspace.ts';
 
 const named = (...names) => names.map((name) => ({ name }));
 const base = { ...initialValues, replicationFactor: '3' };

@@ -4,7 +4,7 @@ import { departedKeys } from '../../console/src/keys/departed-keys.ts';
 import { appliesTo, locateError } from '../../console/src/rules/rule-error.ts';
 import { ruleName, sameRules, toDraftRule } from '../../console/src/rules/rule.ts';
 import { parseIdentity } from '../../console/src/view-as/identity.ts';
-import { compileRules } from '../../src/rules/compile.ts';
+import { compileRules } from '../../src/data/rules/compile.ts';
 
 test("a rule has the same name as in the gateway's errors", () => {
   const rules = ['true', '1 +'].map((when) => ({ keys: 'a', allow: ['READ'], when }));

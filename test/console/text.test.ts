@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { parseResponse, serializeRequest } from '../../console/src/api/exact-json.ts';
 import { arcPath, toRuns } from '../../console/src/cluster/arcs.ts';
 import { isSameJson } from '../../console/src/data/versions.ts';
-import { formatJson } from '../../src/json/format.ts';
+import { formatJson } from '../../src/base/json/format.ts';
 import { mergeJson } from '../../console/src/keys/merge-json.ts';
 import { escapeInvisible } from '../../console/src/ui/invisible-chars.ts';
 import { linkTo, parseRoute } from '../../console/src/shell/route.ts';

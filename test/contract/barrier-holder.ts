@@ -1,5 +1,5 @@
 // Asks for a barrier on the database at the given URL, and then hangs until a test freezes or kills it.
-import { systemClock } from '../../src/runtime/clock.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { openReplica } from '../support/store.ts';
 
 const options = { deadlineMs: systemClock.monotonicMs() + 60_000 };

@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenOf, write, type Cell } from '../../src/causality/cell.ts';
+import { digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
 import type {
   ChangePosition,
   ChangeSession,
   ChangeFilter,
   KeyRange,
-} from '../../src/replica/change-source.ts';
-import { tokenOf } from '../../src/placement/token.ts';
-import { refName, type CellRef } from '../../src/replica/cell-ref.ts';
-import { mayContain, KeyBloomFilter } from '../../src/replica/key-bloom-filter.ts';
-import { postgresChangeSource } from '../../src/replica/postgres/changes/change-source.ts';
-import type { Replica } from '../../src/replica/replica.ts';
-import { systemClock, type Clock } from '../../src/runtime/clock.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+} from '../../src/replication/replica/change-source.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
+import { refName, type CellRef } from '../../src/replication/replica/cell-ref.ts';
+import { mayContain, KeyBloomFilter } from '../../src/replication/replica/key-bloom-filter.ts';
+import { postgresChangeSource } from '../../src/replication/replica/postgres/changes/change-source.ts';
+import type { Replica } from '../../src/replication/replica/replica.ts';
+import { systemClock, type Clock } from '../../src/base/runtime/clock.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { defaultSetting } from '../simulation/scenario.ts';
 import { changeSource } from '../simulation/world/change-log.ts';
 import { Link } from '../simulation/world/link.ts';

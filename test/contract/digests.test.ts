@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenOf, write, type Cell } from '../../src/causality/cell.ts';
-import { createLwwCell } from '../../src/causality/convergence.ts';
-import { PI } from '../../src/causality/dot.ts';
-import { tokenOf } from '../../src/placement/token.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
+import { createLwwCell } from '../../src/replication/causality/convergence.ts';
+import { PI } from '../../src/replication/causality/dot.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
 import {
   bucketOf,
   emptyBucket,
@@ -12,10 +12,10 @@ import {
   withRow,
   type BucketDigest,
   type Bucketing,
-} from '../../src/replica/buckets.ts';
+} from '../../src/replication/replica/buckets.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import type { CellRef, Replica } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import type { CellRef, Replica } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';
 

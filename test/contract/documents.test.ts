@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { encodeCell } from '../../src/causality/cell-codec.ts';
-import { emptyCell, join, type Cell } from '../../src/causality/cell.ts';
-import { keepSiblings } from '../../src/causality/convergence.ts';
-import { joinInto } from '../../src/repair/join-into.ts';
+import { encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, join, type Cell } from '../../src/replication/causality/cell.ts';
+import { keepSiblings } from '../../src/replication/causality/convergence.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import type { CellRef, Replica } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import type { CellRef, Replica } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { play, valueOf, type Step } from '../merging/histories.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { postgresGossipTable } from '../../src/replica/postgres/postgres-gossip-table.ts';
-import type { GossipRow, GossipTable } from '../../src/replica/gossip-table.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { postgresGossipTable } from '../../src/replication/replica/postgres/postgres-gossip-table.ts';
+import type { GossipRow, GossipTable } from '../../src/replication/replica/gossip-table.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 
 const inTime = () => ({ deadlineMs: systemClock.monotonicMs() + 20_000 });

@@ -1,10 +1,16 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenNothing, withOutcome, write, type Cell } from '../../src/causality/cell.ts';
-import type { HintId, NewHint } from '../../src/replica/hint-store.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import {
+  emptyCell,
+  seenNothing,
+  withOutcome,
+  write,
+  type Cell,
+} from '../../src/replication/causality/cell.ts';
+import type { HintId, NewHint } from '../../src/replication/replica/hint-store.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import { ReplicaError, type Replica } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { ReplicaError, type Replica } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { eventually, openReplica } from '../support/store.ts';
 

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, type Cell, type Sibling } from '../../src/causality/cell.ts';
-import { settlementId } from '../../src/causality/outcomes.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, type Cell, type Sibling } from '../../src/replication/causality/cell.ts';
+import { settlementId } from '../../src/replication/causality/outcomes.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import type { CellRef, Replica } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import type { CellRef, Replica } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';
 

@@ -1,11 +1,11 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { digestOf, storedBytes } from '../../src/causality/cell-codec.ts';
-import { keepSiblings } from '../../src/causality/convergence.ts';
-import { tokenOf } from '../../src/placement/token.ts';
-import { joinInto } from '../../src/repair/join-into.ts';
-import { fullRing } from '../../src/replica/buckets.ts';
-import { charsOf } from '../../src/replica/guard/traffic.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { digestOf, storedBytes } from '../../src/replication/causality/cell-codec.ts';
+import { keepSiblings } from '../../src/replication/causality/convergence.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
+import { fullRing } from '../../src/replication/replica/buckets.ts';
+import { charsOf } from '../../src/replication/replica/guard/traffic.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { consensusCell, intentFor } from '../support/intent-cells.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell } from '../../src/causality/cell.ts';
-import { PI } from '../../src/causality/dot.ts';
-import { postgresChangeSource } from '../../src/replica/postgres/changes/change-source.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell } from '../../src/replication/causality/cell.ts';
+import { PI } from '../../src/replication/causality/dot.ts';
+import { postgresChangeSource } from '../../src/replication/replica/postgres/changes/change-source.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import { openReplica } from '../support/store.ts';

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { emptyCell, seenOf, write } from '../../src/causality/cell.ts';
-import { StaleTopologyError } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { emptyCell, seenOf, write } from '../../src/replication/causality/cell.ts';
+import { StaleTopologyError } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import { openReplica } from '../support/store.ts';

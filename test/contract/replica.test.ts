@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { successorBallot, advanceBallot } from '../../src/causality/ballot.ts';
-import { digestOf, encodeCell, storedBytes } from '../../src/causality/cell-codec.ts';
+import { successorBallot, advanceBallot } from '../../src/replication/causality/ballot.ts';
+import { digestOf, encodeCell, storedBytes } from '../../src/replication/causality/cell-codec.ts';
 import {
   emptyCell,
   join,
@@ -8,9 +8,9 @@ import {
   seenOf,
   write,
   type Cell,
-} from '../../src/causality/cell.ts';
-import { lastWriteWins, createLwwCell } from '../../src/causality/convergence.ts';
-import { promiseGraceMs } from '../../src/paxos/acceptor.ts';
+} from '../../src/replication/causality/cell.ts';
+import { lastWriteWins, createLwwCell } from '../../src/replication/causality/convergence.ts';
+import { promiseGraceMs } from '../../src/replication/paxos/acceptor.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import {
   ReplicaError,
@@ -18,8 +18,8 @@ import {
   type CellRef,
   type Replica,
   type ScanRequest,
-} from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+} from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';
 

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenOf, write, type Cell } from '../../src/causality/cell.ts';
-import { settlementId, type Settlement } from '../../src/causality/outcomes.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
+import { settlementId, type Settlement } from '../../src/replication/causality/outcomes.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import type { Replica } from '../../src/replica/replica.ts';
-import type { DeadCell } from '../../src/replica/retirement.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import type { Replica } from '../../src/replication/replica/replica.ts';
+import type { DeadCell } from '../../src/replication/replica/retirement.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';
 

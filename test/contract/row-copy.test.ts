@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { emptyCell, seenOf, write } from '../../src/causality/cell.ts';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { tokenOf } from '../../src/placement/token.ts';
-import { fullRing } from '../../src/replica/buckets.ts';
+import { emptyCell, seenOf, write } from '../../src/replication/causality/cell.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
+import { fullRing } from '../../src/replication/replica/buckets.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import { StaleTopologyError } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { StaleTopologyError } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';
 

@@ -1,18 +1,18 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenOf, write, type Cell } from '../../src/causality/cell.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import {
   ReplicaError,
   StaleTopologyError,
   type CellRef,
   type Replica,
-} from '../../src/replica/replica.ts';
-import type { DeadCell } from '../../src/replica/retirement.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+} from '../../src/replication/replica/replica.ts';
+import type { DeadCell } from '../../src/replication/replica/retirement.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { openReplica, pause } from '../support/store.ts';
 

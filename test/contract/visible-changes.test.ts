@@ -2,13 +2,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { emptyCell, seenOf, write } from '../../src/causality/cell.ts';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCatalog } from '../../src/indexing/definition.ts';
-import { fullRing } from '../../src/replica/buckets.ts';
-import { IndexNotReadyError, StaleTopologyError } from '../../src/replica/replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { isLockChange } from '../../src/transactions/lock-changes.ts';
+import { emptyCell, seenOf, write } from '../../src/replication/causality/cell.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCatalog } from '../../src/replication/indexing/definition.ts';
+import { fullRing } from '../../src/replication/replica/buckets.ts';
+import { IndexNotReadyError, StaleTopologyError } from '../../src/replication/replica/replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { isLockChange } from '../../src/replication/transactions/lock-changes.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import { openReplica } from '../support/store.ts';
@@ -151,7 +151,7 @@ const reasons = {
       epoch += 1;
     }
   },
-  // A keyspace of the same name gets another storage name. See "a keyspace that is created again" in service/cache.
+  // A keyspace of the same name gets another storage name. See "a keyspace that is created again" in data/service/cache.
   'ends a generation'({ after }) {
     expect(valuesOf(after)).toEqual([]);
   },

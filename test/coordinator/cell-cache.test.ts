@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { emptyCell, seenNothing, write } from '../../src/causality/cell.ts';
-import { digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
-import { CellCache } from '../../src/coordinator/write/cell-cache.ts';
+import { emptyCell, seenNothing, write } from '../../src/replication/causality/cell.ts';
+import { digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { CellCache } from '../../src/replication/coordinator/write/cell-cache.ts';
 
 function known(counter: number, chars: number) {
   const dot = { actor: 'a', counter };

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { formatReceipt } from '../../src/cli/data/entry-format.ts';
+import { formatReceipt } from '../../src/app/cli/data/entry-format.ts';
 import { me, statuses, threeHolders } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 

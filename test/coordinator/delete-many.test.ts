@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import { StoreError } from '../../src/errors.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const names = (count: number): string[] =>

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import type { Keyspace, KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../src/service/levels.ts';
+import type { Keyspace, KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
 import { Bench, me } from '../support/bench.ts';
 
 /** Creates a gateway without background retirement, so any skipped key was marked by its deletion. */

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../src/service/levels.ts';
-import { largeCellBytes, type CellRef } from '../../src/replica/replica.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
+import { largeCellBytes, type CellRef } from '../../src/replication/replica/replica.ts';
 import { type Bench, me, statuses, threeHolders } from '../support/bench.ts';
 import type { CallFault, FaultyReplica } from '../support/faulty-replica.ts';
 

@@ -1,13 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
-import { seenNothing, visibleVersions } from '../../src/causality/cell.ts';
-import { mergeOutcomes } from '../../src/causality/merge-outcomes.ts';
-import type { OutcomeRecord } from '../../src/causality/outcomes.ts';
-import type { Change } from '../../src/coordinator/write/change.ts';
-import { write } from '../../src/coordinator/write/write.ts';
-import { writeLww } from '../../src/coordinator/write/write-lww.ts';
-import { type StoreError } from '../../src/errors.ts';
-import type { KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seenNothing, visibleVersions } from '../../src/replication/causality/cell.ts';
+import { mergeOutcomes } from '../../src/replication/causality/merge-outcomes.ts';
+import type { OutcomeRecord } from '../../src/replication/causality/outcomes.ts';
+import type { Change } from '../../src/replication/coordinator/write/change.ts';
+import { write } from '../../src/replication/coordinator/write/write.ts';
+import { writeLww } from '../../src/replication/coordinator/write/write-lww.ts';
+import { type StoreError } from '../../src/base/errors.ts';
+import type { KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const change = (name: string): Change => ({

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { EarlyPromises, prepare } from '../../src/coordinator/consensus/promises.ts';
-import { nextBallot } from '../../src/causality/ballot.ts';
-import { cachedPromiseTtlMs } from '../../src/paxos/acceptor.ts';
-import { majorityPlanFor } from '../../src/service/transactions/chosen-cell.ts';
+import { EarlyPromises, prepare } from '../../src/replication/coordinator/consensus/promises.ts';
+import { nextBallot } from '../../src/replication/causality/ballot.ts';
+import { cachedPromiseTtlMs } from '../../src/replication/paxos/acceptor.ts';
+import { majorityPlanFor } from '../../src/data/service/transactions/chosen-cell.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const at = { keyspace: 'locks', key: 'k' };

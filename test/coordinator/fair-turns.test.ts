@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { AssembledStore } from '../../src/assembly/store.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const at = { keyspace: 'counters', key: 'one' };

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import { Hedging, hedgeLimits } from '../../src/coordinator/hedging.ts';
-import { read } from '../../src/coordinator/read/read.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { Hedging, hedgeLimits } from '../../src/replication/coordinator/hedging.ts';
+import { read } from '../../src/replication/coordinator/read/read.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { type Bench, me, statuses, threeHolders } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { emptyCell, seenNothing, write } from '../../src/causality/cell.ts';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import type { ConsistencyOptions } from '../../src/service/store.ts';
-import type { HintSettings } from '../../src/repair/hints/hint-settings.ts';
+import { emptyCell, seenNothing, write } from '../../src/replication/causality/cell.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { ConsistencyOptions } from '../../src/data/service/store.ts';
+import type { HintSettings } from '../../src/replication/repair/hints/hint-settings.ts';
 import { Bench, me, rejectionOf, statuses } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { DocumentEditor } from '../../src/merging/editor.ts';
+import { DocumentEditor } from '../../src/replication/merging/editor.ts';
 import { Bench, me, mintMs, rejectionOf } from '../support/bench.ts';
 
 afterEach(() => jest.restoreAllMocks());

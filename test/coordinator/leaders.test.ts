@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { ballotTimeUs } from '../../src/causality/ballot.ts';
-import { ballotOf, registerOf } from '../../src/causality/cell.ts';
+import { ballotTimeUs } from '../../src/replication/causality/ballot.ts';
+import { ballotOf, registerOf } from '../../src/replication/causality/cell.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const at = { keyspace: 'accounts', key: 'k' };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { ballotOf } from '../../src/causality/cell.ts';
+import { ballotOf } from '../../src/replication/causality/cell.ts';
 import { Bench, me, requestMs } from '../support/bench.ts';
 
 const at = { keyspace: 'locks', key: 'k' };

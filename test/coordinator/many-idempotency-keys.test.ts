@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { mergeOutcomes } from '../../src/causality/merge-outcomes.ts';
-import type { OutcomeRecord } from '../../src/causality/outcomes.ts';
-import { maxOutcomes } from '../../src/causality/record-retention.ts';
+import { mergeOutcomes } from '../../src/replication/causality/merge-outcomes.ts';
+import type { OutcomeRecord } from '../../src/replication/causality/outcomes.ts';
+import { maxOutcomes } from '../../src/replication/causality/record-retention.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const at = { keyspace: 'orders', key: 'one' };

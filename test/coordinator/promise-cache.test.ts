@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
-import { nextBallot } from '../../src/causality/ballot.ts';
-import { emptyCell, type Cell } from '../../src/causality/cell.ts';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { PI } from '../../src/causality/dot.ts';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import { accept } from '../../src/coordinator/consensus/accept.ts';
-import { PromiseCache } from '../../src/coordinator/consensus/promise-cache.ts';
-import { cachedPromiseTtlMs } from '../../src/paxos/acceptor.ts';
+import { nextBallot } from '../../src/replication/causality/ballot.ts';
+import { emptyCell, type Cell } from '../../src/replication/causality/cell.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { PI } from '../../src/replication/causality/dot.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { accept } from '../../src/replication/coordinator/consensus/accept.ts';
+import { PromiseCache } from '../../src/replication/coordinator/consensus/promise-cache.ts';
+import { cachedPromiseTtlMs } from '../../src/replication/paxos/acceptor.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const at = { keyspace: 'locks', key: 'k' };

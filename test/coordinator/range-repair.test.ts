@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { repairKey } from '../../src/coordinator/range/range-repair.ts';
-import { deadlineIn } from '../../src/runtime/deadline.ts';
+import { repairKey } from '../../src/replication/coordinator/range/range-repair.ts';
+import { deadlineIn } from '../../src/base/runtime/deadline.ts';
 import { me } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 

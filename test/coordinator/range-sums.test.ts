@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { storedBytes } from '../../src/causality/cell-codec.ts';
+import { storedBytes } from '../../src/replication/causality/cell-codec.ts';
 import { me, rejectionOf, statuses } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 import { RangeWorld, statesOf, type Holding } from './range-world.ts';

@@ -1,8 +1,14 @@
 import fc from 'fast-check';
-import { emptyCell, seenNothing, seenOf, write, type Cell } from '../../src/causality/cell.ts';
-import type { Keyspace, KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../src/service/levels.ts';
-import type { Entry, RangeArguments } from '../../src/service/store.ts';
+import {
+  emptyCell,
+  seenNothing,
+  seenOf,
+  write,
+  type Cell,
+} from '../../src/replication/causality/cell.ts';
+import type { Keyspace, KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
+import type { Entry, RangeArguments } from '../../src/data/service/store.ts';
 import { me, UncachedBench, type Bench } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
-import { lastWriteWins, createLwwCell } from '../../src/causality/convergence.ts';
-import type { KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import type { ScanPage } from '../../src/replica/replica.ts';
+import { lastWriteWins, createLwwCell } from '../../src/replication/causality/convergence.ts';
+import type { KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { ScanPage } from '../../src/replication/replica/replica.ts';
 import { me, rejectionOf, requestMs, statuses } from '../support/bench.ts';
 import type { CallName, FaultyReplica } from '../support/faulty-replica.ts';
 import {

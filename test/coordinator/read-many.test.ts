@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../src/service/levels.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
 import { Bench, me, rejectionOf, statuses } from '../support/bench.ts';
-import type { CellRef } from '../../src/replica/replica.ts';
+import type { CellRef } from '../../src/replication/replica/replica.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 
 const keys = Array.from({ length: 20 }, (_, index) => `k${index}`);

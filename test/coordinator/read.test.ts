@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import { read } from '../../src/coordinator/read/read.ts';
-import { ReadRepair } from '../../src/repair/read-repair.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { read } from '../../src/replication/coordinator/read/read.ts';
+import { ReadRepair } from '../../src/replication/repair/read-repair.ts';
 import {
   type Bench,
   me,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { isGlobalQuorum } from '../../src/coordinator/receipt.ts';
+import { isGlobalQuorum } from '../../src/replication/coordinator/receipt.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 

@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import { emptyCell, join } from '../../src/causality/cell.ts';
-import { parseWriteName } from '../../src/causality/write-id.ts';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import type { StoreError } from '../../src/errors.ts';
-import type { Operation } from '../../src/paxos/proposer.ts';
-import { condemn, evaluateWrite } from '../../src/paxos/settlement.ts';
-import { joinInto } from '../../src/repair/join-into.ts';
+import { emptyCell, join } from '../../src/replication/causality/cell.ts';
+import { parseWriteName } from '../../src/replication/causality/write-id.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { StoreError } from '../../src/base/errors.ts';
+import type { Operation } from '../../src/replication/paxos/proposer.ts';
+import { condemn, evaluateWrite } from '../../src/replication/paxos/settlement.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
 import { type Bench, me, rejectionOf, threeHolders } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 

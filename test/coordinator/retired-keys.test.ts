@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { emptyCell, seenOf, write, type Cell } from '../../src/causality/cell.ts';
+import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
 import { me } from '../support/bench.ts';
 import type { FaultyReplica } from '../support/faulty-replica.ts';
 import { livingKeys, RangeWorld, seededKeys, type SeededKey } from './range-world.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { retryOnStaleTopology } from '../../src/coordinator/topology-retry.ts';
-import { StoreError } from '../../src/errors.ts';
-import { StaleTopologyError } from '../../src/replica/replica.ts';
+import { retryOnStaleTopology } from '../../src/replication/coordinator/topology-retry.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { StaleTopologyError } from '../../src/replication/replica/replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 test('a request does not wait for a new topology beyond its deadline', async () => {

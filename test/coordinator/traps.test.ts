@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import { levels, type LevelName } from '../../src/service/levels.ts';
-import type { ConsistencyOptions, ClientReceipt } from '../../src/service/store.ts';
-import { StoreError } from '../../src/errors.ts';
+import { levels, type LevelName } from '../../src/data/metadata/levels.ts';
+import type { ConsistencyOptions, ClientReceipt } from '../../src/data/service/store.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { Bench, me } from '../support/bench.ts';
 
 /** Regression tests for mistakes that other replicated stores have made. */

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import { parseWriteName } from '../../src/causality/write-id.ts';
-import type { Cell } from '../../src/causality/cell.ts';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
+import { parseWriteName } from '../../src/replication/causality/write-id.ts';
+import type { Cell } from '../../src/replication/causality/cell.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
 import {
   Bench,
   me,

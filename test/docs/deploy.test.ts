@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { parseFlags } from '../../src/cli/args.ts';
-import { commands } from '../../src/cli/help.ts';
-import { parseConfig } from '../../src/config/config.ts';
+import { parseFlags } from '../../src/app/cli/args.ts';
+import { commands } from '../../src/app/cli/help.ts';
+import { parseConfig } from '../../src/base/config/config.ts';
 
 const root = new URL('../../', import.meta.url);
 const read = (path) => readFileSync(new URL(path, root), 'utf8');

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { isCommand } from '../../src/cli/help.ts';
+import { isCommand } from '../../src/app/cli/help.ts';
 import { deadLinks } from '../support/markdown-links.ts';
 
 /** Checks that the links and commands in Markdown files exist. */

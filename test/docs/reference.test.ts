@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { renderReferencePages } from '../../scripts/docs/pages.ts';
 import { renderSettings } from '../../scripts/docs/settings.ts';
-import { commands } from '../../src/cli/help.ts';
+import { commands } from '../../src/app/cli/help.ts';
 import { environment } from '../surface/declared.ts';
 
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');

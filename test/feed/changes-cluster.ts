@@ -2,29 +2,29 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join as pathOf } from 'node:path';
 import pg from 'pg';
-import { type Cell, emptyCell } from '../../src/causality/cell.ts';
-import { decodeCell, digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
-import { toEntry } from '../../src/service/entry.ts';
-import { type Keyspace, keyspaceDefaults } from '../../src/service/keyspaces/keyspace.ts';
-import { policies } from '../../src/service/policies.ts';
-import { createSigner } from '../../src/service/signing/signer.ts';
-import type { Store } from '../../src/service/store.ts';
+import { type Cell, emptyCell } from '../../src/replication/causality/cell.ts';
+import { decodeCell, digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { toEntry } from '../../src/data/service/entry.ts';
+import { type Keyspace, keyspaceDefaults } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { policies } from '../../src/data/metadata/policies.ts';
+import { createSigner } from '../../src/data/service/signing/signer.ts';
+import type { Store } from '../../src/data/service/store.ts';
 import {
   createFeed,
   type ChangeEvent,
   type ChangesArguments,
   type FeedSettings,
-} from '../../src/feed/feed.ts';
-import type { LocalCluster } from '../../src/local-cluster/cluster.ts';
-import { createReplicaSpecs } from '../../src/local-cluster/cluster.ts';
-import { embeddedProvider } from '../../src/local-cluster/embedded-cluster.ts';
-import type { ChangeSource } from '../../src/replica/change-source.ts';
-import { postgresChangeSource } from '../../src/replica/postgres/changes/change-source.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+} from '../../src/data/feed/feed.ts';
+import type { LocalCluster } from '../../src/app/local-cluster/cluster.ts';
+import { createReplicaSpecs } from '../../src/app/local-cluster/cluster.ts';
+import { embeddedProvider } from '../../src/app/local-cluster/embedded-cluster.ts';
+import type { ChangeSource } from '../../src/replication/replica/change-source.ts';
+import { postgresChangeSource } from '../../src/replication/replica/postgres/changes/change-source.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 import { copiedDatabases } from '../support/copied-database.ts';
 import { generousTimeouts } from '../support/timeouts.ts';
 

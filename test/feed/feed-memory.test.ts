@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { join } from '../../src/causality/cell.ts';
-import { SeenKeys } from '../../src/feed/dedup/seen-keys.ts';
-import { FeedMemory } from '../../src/feed/feed-memory.ts';
-import { EventQueue } from '../../src/feed/subscription/event-queue.ts';
+import { join } from '../../src/replication/causality/cell.ts';
+import { SeenKeys } from '../../src/data/feed/dedup/seen-keys.ts';
+import { FeedMemory } from '../../src/data/feed/feed-memory.ts';
+import { EventQueue } from '../../src/data/feed/subscription/event-queue.ts';
 import { chain } from './support.ts';
 
 /** Each takes about 20,000 bytes. */

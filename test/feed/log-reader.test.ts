@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { FeedMemory } from '../../src/feed/feed-memory.ts';
-import { LogReader, mergeLogs } from '../../src/feed/resume/log-reader.ts';
-import { warmUp } from '../../src/feed/resume/warm-up.ts';
+import { FeedMemory } from '../../src/data/feed/feed-memory.ts';
+import { LogReader, mergeLogs } from '../../src/data/feed/resume/log-reader.ts';
+import { warmUp } from '../../src/data/feed/resume/warm-up.ts';
 import { chain, changeOf } from './support.ts';
 
 const selector = { tenant: 't', storageName: 'k', from: '', to: undefined };

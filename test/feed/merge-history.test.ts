@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { join } from '../../src/causality/cell.ts';
-import { MergeHistory } from '../../src/feed/dedup/merge-history.ts';
-import { FeedMemory } from '../../src/feed/feed-memory.ts';
+import { join } from '../../src/replication/causality/cell.ts';
+import { MergeHistory } from '../../src/data/feed/dedup/merge-history.ts';
+import { FeedMemory } from '../../src/data/feed/feed-memory.ts';
 
 const replicas = ['r1', 'r2', 'r3'];
 const writes = (actor, count) =>

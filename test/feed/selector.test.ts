@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { parseSelector, matchesKey } from '../../src/feed/selector.ts';
+import { parseSelector, matchesKey } from '../../src/data/feed/selector.ts';
 
 const place = { tenant: 't', storageName: 'k' };
 

@@ -1,6 +1,12 @@
-import { type Cell, type Seen, emptyCell, seenOf, write } from '../../src/causality/cell.ts';
-import { encodeCell } from '../../src/causality/cell-codec.ts';
-import type { Change, ChangePosition } from '../../src/replica/change-source.ts';
+import {
+  type Cell,
+  type Seen,
+  emptyCell,
+  seenOf,
+  write,
+} from '../../src/replication/causality/cell.ts';
+import { encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import type { Change, ChangePosition } from '../../src/replication/replica/change-source.ts';
 
 /** Returns the cell after one more write. By default the writer has seen the whole cell. */
 export function written(

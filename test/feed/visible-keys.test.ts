@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { VisibleKeys } from '../../src/feed/live/visible-keys.ts';
+import { VisibleKeys } from '../../src/data/feed/live/visible-keys.ts';
 
 test('keys beyond an incomplete scan are unknown until a change shows their state', () => {
   const keys = new VisibleKeys();

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { AcceptDelay } from '../../src/gateway/accept-delay.ts';
+import { AcceptDelay } from '../../src/api/gateway/accept-delay.ts';
 
 /** Each `c` is a tick of 200 ms that accepts a connection, and each `.` one that does not. */
 function acceptDuring(ticks: string) {

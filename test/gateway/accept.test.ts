@@ -3,7 +3,7 @@ import {
   negotiateMediaType,
   mediaTypes,
   selectMediaType,
-} from '../../src/gateway/graphql-http/accept.ts';
+} from '../../src/api/gateway/graphql-http/accept.ts';
 
 const [json, graphql, events] = mediaTypes;
 

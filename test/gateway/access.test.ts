@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { buildSchema } from 'graphql';
 import { readFileSync } from 'node:fs';
-import type { Role } from '../../src/config/config.ts';
-import { fieldRules } from '../../src/graphql/field-rules.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import type { Role } from '../../src/base/config/config.ts';
+import { fieldRules } from '../../src/api/graphql/field-rules.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { connectSocket, openSocket } from '../support/socket.ts';
 

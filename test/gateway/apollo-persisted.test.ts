@@ -3,9 +3,9 @@ import { ApolloClient, ApolloLink, gql, HttpLink, InMemoryCache } from '@apollo/
 import { PersistedQueryLink } from '@apollo/client/link/persisted-queries';
 import { afterEach, expect, test } from '@jest/globals';
 import { print } from 'graphql';
-import type { DocumentPolicy } from '../../src/graphql/documents/document-admission.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import type { DocumentPolicy } from '../../src/api/graphql/documents/document-admission.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');

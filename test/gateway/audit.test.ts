@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { auditedAuthenticator } from '../../src/audit/audited-authenticator.ts';
-import type { AuditLog } from '../../src/audit/audit-log.ts';
-import { createLog } from '../../src/runtime/log.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
-import type { Role } from '../../src/tenancy/principal.ts';
+import { auditedAuthenticator } from '../../src/security/audit/audited-authenticator.ts';
+import type { AuditLog } from '../../src/security/audit/audit-log.ts';
+import { createLog } from '../../src/base/runtime/log.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
+import type { Role } from '../../src/security/tenancy/principal.ts';
 import { send, startMemoryEdge, type MemoryEdge, type Reply } from '../support/edge.ts';
 import { memoryAudit, MemoryLog, memoryTenants } from '../support/memory-records.ts';
 import { createMemoryStore } from '../support/memory-store.ts';

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../src/errors.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { post, type Answer, type Sent } from '../support/post.ts';
 import { createMemoryStore } from '../support/memory-store.ts';

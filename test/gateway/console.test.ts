@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { updateConsole } from '../../console/build.js';
 import { KeyspacesDocument } from '../../console/src/api/operations.generated.ts';
-import { readTrustedDocuments } from '../../src/assembly/trusted-documents.ts';
-import { createConsoleServer } from '../../src/gateway/console.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import { readTrustedDocuments } from '../../src/app/assembly/trusted-documents.ts';
+import { createConsoleServer } from '../../src/api/gateway/console.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { createHttpServer } from '../support/http-server.ts';
 

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
-import { registerBudgetMetrics } from '../../src/quotas/gateway-budget.ts';
-import { collectProcessMetrics } from '../../src/runtime/metrics.ts';
+import { registerBudgetMetrics } from '../../src/security/quotas/gateway-budget.ts';
+import { collectProcessMetrics } from '../../src/base/runtime/metrics.ts';
 import { startMemoryEdge } from '../support/edge.ts';
 
 interface Dashboard {

@@ -9,7 +9,7 @@ import {
   type MemoryEdge,
 } from '../support/edge.ts';
 import { until } from '../support/socket.ts';
-import { StoreError } from '../../src/errors.ts';
+import { StoreError } from '../../src/base/errors.ts';
 
 let edge: MemoryEdge;
 beforeAll(async () => void (edge = await startMemoryEdge()));

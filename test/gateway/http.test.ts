@@ -3,8 +3,8 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../src/errors.ts';
-import { createLog } from '../../src/runtime/log.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { createLog } from '../../src/base/runtime/log.ts';
 import {
   defaultLimits,
   replyOf,

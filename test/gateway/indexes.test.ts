@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { assembleAccess } from '../../src/assembly/access.ts';
-import { withSignedWriteIds } from '../../src/service/signing/signed-write-ids.ts';
+import { assembleAccess } from '../../src/app/assembly/access.ts';
+import { withSignedWriteIds } from '../../src/data/service/signing/signed-write-ids.ts';
 import { authenticatorByName, bearer, principalOf } from '../support/edge-users.ts';
 import { send, startMemoryEdge } from '../support/edge.ts';
 import { memoryAudit } from '../support/memory-records.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { buildSchema } from 'graphql';
-import { entryId } from '../../src/graphql/resolvers/global-id.ts';
+import { entryId } from '../../src/api/graphql/resolvers/global-id.ts';
 import { until } from '../support/socket.ts';
 import { callOf, defaultCall, rootFields, schemaText, variantCalls } from './isolation/calls.ts';
 import { findLeak } from './isolation/leaks.ts';

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from '@jest/globals';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { runAt } from '../support/command.ts';
 import { send, startMemoryEdge } from '../support/edge.ts';
 import { memoryTenants } from '../support/memory-records.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { encodeRecord, toAuditRecord } from '../../src/audit/audit-record.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import { encodeRecord, toAuditRecord } from '../../src/security/audit/audit-record.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { send, startMemoryEdge } from '../support/edge.ts';
 import { memoryAudit, MemoryLog, memoryTenants } from '../support/memory-records.ts';
 import { createMemoryStore } from '../support/memory-store.ts';

@@ -8,11 +8,11 @@ import {
   isRequiredArgument,
   type GraphQLField,
 } from 'graphql';
-import { fieldRules } from '../../src/graphql/field-rules.ts';
-import { entryId } from '../../src/graphql/resolvers/global-id.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
-import { hasRole, roles, type Role } from '../../src/tenancy/principal.ts';
+import { fieldRules } from '../../src/api/graphql/field-rules.ts';
+import { entryId } from '../../src/api/graphql/resolvers/global-id.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
+import { hasRole, roles, type Role } from '../../src/security/tenancy/principal.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { connectSocket, type RawSocket } from '../support/socket.ts';
 

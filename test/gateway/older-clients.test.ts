@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import transport from 'subscriptions-transport-ws';
 import { WebSocket } from 'ws';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { defaultLimits, send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { connectSocket, openSocket, until } from '../support/socket.ts';
 

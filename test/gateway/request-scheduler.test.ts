@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { RequestScheduler } from '../../src/gateway/request-scheduler.ts';
+import { RequestScheduler } from '../../src/api/gateway/request-scheduler.ts';
 
 /** Returns the tick in which a request from tick 0 starts, given one new connection per tick. */
 function startTick(connections: number, tickMs: number): number {

@@ -1,16 +1,16 @@
 import { createConnection } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import type { AssembledStore } from '../../src/assembly/store.ts';
-import type { Store } from '../../src/service/store.ts';
-import { StoreError } from '../../src/errors.ts';
-import type { GatewayDeps } from '../../src/gateway/http.ts';
-import { Admission } from '../../src/quotas/admission.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
+import type { Store } from '../../src/data/service/store.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import type { GatewayDeps } from '../../src/api/gateway/http.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
 import {
   GatewayBudget,
   defaultBudgetLimits,
   type BudgetLimits,
-} from '../../src/quotas/gateway-budget.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+} from '../../src/security/quotas/gateway-budget.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { openOverMemory } from '../support/over-memory.ts';
 import { connectSocket, until } from '../support/socket.ts';

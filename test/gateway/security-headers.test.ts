@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { createResponseClass } from '../../src/gateway/gateway-response.ts';
+import { createResponseClass } from '../../src/api/gateway/gateway-response.ts';
 import { defaultLimits, send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { connectSocket, openSocket } from '../support/socket.ts';
 

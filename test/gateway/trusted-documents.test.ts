@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import type { DocumentPolicy, TrustMode } from '../../src/graphql/documents/document-admission.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import type {
+  DocumentPolicy,
+  TrustMode,
+} from '../../src/api/graphql/documents/document-admission.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import {
   replyOf,
   sendBody,

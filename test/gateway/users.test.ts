@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { z } from 'zod';
-import { StoreError } from '../../src/errors.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { roles } from '../../src/tenancy/principal.ts';
-import type { Quota } from '../../src/tenancy/tenant-record.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { roles } from '../../src/security/tenancy/principal.ts';
+import type { Quota } from '../../src/security/tenancy/tenant-record.ts';
 import { authenticatorByName, bearer } from '../support/edge-users.ts';
 import { send, sendBody, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { ManualClock } from '../support/manual-clock.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import type { AssembledStore } from '../../src/assembly/store.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { openOverMemory } from '../support/over-memory.ts';
 import { connectSocket } from '../support/socket.ts';

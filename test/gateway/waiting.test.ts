@@ -1,8 +1,8 @@
 import { request } from 'node:http';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { Admission } from '../../src/quotas/admission.ts';
-import { GatewayBudget } from '../../src/quotas/gateway-budget.ts';
-import { WorkQueue } from '../../src/quotas/work-queue.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
+import { WorkQueue } from '../../src/security/quotas/work-queue.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { createMemoryStore } from '../support/memory-store.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { z } from 'zod';
-import { deadAfterMs, Gossip, jsonTopic } from '../../src/gossip/gossip.ts';
+import { deadAfterMs, Gossip, jsonTopic } from '../../src/replication/gossip/gossip.ts';
 import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 

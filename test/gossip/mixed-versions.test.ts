@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals';
-import { Gossip } from '../../src/gossip/gossip.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { DemandExchange } from '../../src/quotas/demand-exchange.ts';
+import { Gossip } from '../../src/replication/gossip/gossip.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { DemandExchange } from '../../src/security/quotas/demand-exchange.ts';
 import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table.ts';
-import { silentLog as log } from '../../src/runtime/log.ts';
-import { GatewayRegistry } from '../../src/topology/gateway-registry.ts';
-import { LoadMeter } from '../../src/topology/load/load-meter.ts';
-import { LoadReports } from '../../src/topology/load/load-reports.ts';
+import { silentLog as log } from '../../src/base/runtime/log.ts';
+import { GatewayRegistry } from '../../src/data/topology/gateway-registry.ts';
+import { LoadMeter } from '../../src/data/topology/load/load-meter.ts';
+import { LoadReports } from '../../src/data/topology/load/load-reports.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 // The literal rows in this file are in the format of commit b7a170a.

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { parsePreferences } from '../../src/graphql/preferences.ts';
-import { checkRequestedLevel } from '../../src/quotas/allowed-levels.ts';
-import { keyspaceDefaults } from '../../src/service/keyspaces/keyspace.ts';
+import { parsePreferences } from '../../src/api/graphql/preferences.ts';
+import { checkRequestedLevel } from '../../src/security/quotas/allowed-levels.ts';
+import { keyspaceDefaults } from '../../src/data/metadata/keyspaces/keyspace.ts';
 import { withModels } from './models/support.ts';
 
 const sdl = (settings = '') =>

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { isObjectType } from 'graphql';
-import { createExecutableSchema } from '../../src/graphql/schema.ts';
+import { createExecutableSchema } from '../../src/api/graphql/schema.ts';
 import { send, startMemoryEdge } from '../support/edge.ts';
 import { memoryTopology } from '../support/memory-records.ts';
 

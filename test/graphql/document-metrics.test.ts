@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { getIntrospectionQuery, parse } from 'graphql';
-import { measureDocument } from '../../src/graphql/documents/document-metrics.ts';
+import { measureDocument } from '../../src/api/graphql/documents/document-metrics.ts';
 import { defaultLimits } from '../support/edge.ts';
 
 test('the standard introspection query is within the default limits', () => {

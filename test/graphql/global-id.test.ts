@@ -1,6 +1,11 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { entryId, keyspaceId, parseId, tenantId } from '../../src/graphql/resolvers/global-id.ts';
+import {
+  entryId,
+  keyspaceId,
+  parseId,
+  tenantId,
+} from '../../src/api/graphql/resolvers/global-id.ts';
 import { anyCharacter } from '../support/any-character.ts';
 
 const name = fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9_-]{0,20}$/);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { PersistedQueryCache } from '../../src/graphql/documents/persisted-query-cache.ts';
+import { PersistedQueryCache } from '../../src/api/graphql/documents/persisted-query-cache.ts';
 
 const text = 'x'.repeat(100); // 456 bytes including overhead
 const limits = { documentsPerTenant: 3, bytesPerTenant: 2_000, bytes: 4_000 };

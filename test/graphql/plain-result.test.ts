@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { OperationTypeNode, parse, type OperationDefinitionNode } from 'graphql';
-import { compile } from '../../src/graphql/execution/compiled-document.ts';
-import { PlainResult } from '../../src/graphql/execution/plain-result.ts';
-import { RawJson, stringifyResult } from '../../src/json/raw.ts';
-import { createExecutableSchema } from '../../src/graphql/schema.ts';
+import { compile } from '../../src/api/graphql/execution/compiled-document.ts';
+import { PlainResult } from '../../src/api/graphql/execution/plain-result.ts';
+import { RawJson, stringifyResult } from '../../src/base/json/raw.ts';
+import { createExecutableSchema } from '../../src/api/graphql/schema.ts';
 import { anyCharacter } from '../support/any-character.ts';
 
 const document = parse(`{

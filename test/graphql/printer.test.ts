@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { buildSchema, execute, parse } from 'graphql';
-import { compile } from '../../src/graphql/execution/compiled-document.ts';
-import { RawJson, stringifyResult } from '../../src/json/raw.ts';
-import { runCompiled } from '../../src/graphql/execution/run-compiled.ts';
+import { compile } from '../../src/api/graphql/execution/compiled-document.ts';
+import { RawJson, stringifyResult } from '../../src/base/json/raw.ts';
+import { runCompiled } from '../../src/api/graphql/execution/run-compiled.ts';
 
 const document = parse('{ entry { __typename k: key siblings { count } } }');
 

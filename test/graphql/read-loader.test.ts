@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import type { Store } from '../../src/service/store.ts';
-import { ReadLoader } from '../../src/graphql/read-loader.ts';
+import type { Store } from '../../src/data/service/store.ts';
+import { ReadLoader } from '../../src/api/graphql/read-loader.ts';
 
 /** Creates a loader over a fake store that records its calls. */
 function createLoader() {

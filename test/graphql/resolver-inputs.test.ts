@@ -1,11 +1,15 @@
 import { expect, test } from '@jest/globals';
 import { buildSchema, parse } from 'graphql';
-import { compile } from '../../src/graphql/execution/compiled-document.ts';
-import { RawJson } from '../../src/json/raw.ts';
-import { inputsOf, sourceOnly, withoutInfo } from '../../src/graphql/execution/resolver-inputs.ts';
-import { runCompiled } from '../../src/graphql/execution/run-compiled.ts';
-import { entryResolvers } from '../../src/graphql/resolvers/entries.ts';
-import { createExecutableSchema } from '../../src/graphql/schema.ts';
+import { compile } from '../../src/api/graphql/execution/compiled-document.ts';
+import { RawJson } from '../../src/base/json/raw.ts';
+import {
+  inputsOf,
+  sourceOnly,
+  withoutInfo,
+} from '../../src/api/graphql/execution/resolver-inputs.ts';
+import { runCompiled } from '../../src/api/graphql/execution/run-compiled.ts';
+import { entryResolvers } from '../../src/api/graphql/resolvers/entries.ts';
+import { createExecutableSchema } from '../../src/api/graphql/schema.ts';
 
 const source = { key: 'k' };
 const context = { user: 'ada' };

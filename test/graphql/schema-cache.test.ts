@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { getIntrospectionQuery, parse } from 'graphql';
-import { SchemaCache } from '../../src/graphql/tenant-schemas/schema-cache.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+import { SchemaCache } from '../../src/api/graphql/tenant-schemas/schema-cache.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 import { baseSchema, compile } from './models/support.ts';
 
 const sdl = 'type Task @model { id: ID! title: String }';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parsePreferences } from '../../src/graphql/preferences.ts';
+import { parsePreferences } from '../../src/api/graphql/preferences.ts';
 import { admin, user, withModels } from './models/support.ts';
 
 const sdl = 'type Note @model @allow(to: [READ, CREATE, UPDATE, DELETE]) { id: ID!  text: String }';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { encodeValue, parseValue } from '../../src/indexing/encoding.ts';
-import { compareKeys } from '../../src/placement/key-order.ts';
+import { encodeValue, parseValue } from '../../src/replication/indexing/encoding.ts';
+import { compareKeys } from '../../src/replication/placement/key-order.ts';
 
 const pieces = [
   '\0',

@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { createMatcher } from '../../packages/client/src/sync/index-order.ts';
-import { parseValue } from '../../src/indexing/encoding.ts';
-import { positionIn, select } from '../../src/indexing/selection.ts';
-import { termsOf, uniqueTermsOf } from '../../src/indexing/terms.ts';
-import { compareKeys } from '../../src/placement/key-order.ts';
+import { parseValue } from '../../src/replication/indexing/encoding.ts';
+import { positionIn, select } from '../../src/replication/indexing/selection.ts';
+import { termsOf, uniqueTermsOf } from '../../src/replication/indexing/terms.ts';
+import { compareKeys } from '../../src/replication/placement/key-order.ts';
 import { runSeed } from '../support/seed.ts';
 
 const plain = { id: 'i', name: 'i', fields: ['/n'] };

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { foldCase } from '../../src/indexing/fold-case.ts';
-import * as tables from '../../src/indexing/fold-tables.generated.ts';
-import { positionIn, select } from '../../src/indexing/selection.ts';
-import { uniqueTermsOf } from '../../src/indexing/terms.ts';
-import { compareKeys } from '../../src/placement/key-order.ts';
+import { foldCase } from '../../src/replication/indexing/fold-case.ts';
+import * as tables from '../../src/replication/indexing/fold-tables.generated.ts';
+import { positionIn, select } from '../../src/replication/indexing/selection.ts';
+import { uniqueTermsOf } from '../../src/replication/indexing/terms.ts';
+import { compareKeys } from '../../src/replication/placement/key-order.ts';
 
 const vectors = JSON.parse(
   readFileSync(new URL('../fixtures/fold-case.json', import.meta.url), 'utf8'),

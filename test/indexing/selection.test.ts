@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { checkIndex } from '../../src/indexing/definition.ts';
-import { positionIn, select, selectSkipped } from '../../src/indexing/selection.ts';
-import { keyAt, termAt } from '../../src/indexing/terms.ts';
+import { checkIndex } from '../../src/replication/indexing/definition.ts';
+import { positionIn, select, selectSkipped } from '../../src/replication/indexing/selection.ts';
+import { keyAt, termAt } from '../../src/replication/indexing/terms.ts';
 
 const indexOn = (...fields) => ({ id: 'x1', name: 'by', fields });
 const json = (value) => JSON.stringify(value);

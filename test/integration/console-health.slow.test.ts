@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect } from '@jest/globals';
 import type { Browser, Page } from 'playwright-core';
 import { updateConsole } from '../../console/build.js';
-import { pauseWrites } from '../../src/replica/postgres/pause.ts';
+import { pauseWrites } from '../../src/replication/replica/postgres/pause.ts';
 import {
   axeViolations,
   browserTest,

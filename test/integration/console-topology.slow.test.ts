@@ -4,9 +4,9 @@ import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
 import pg from 'pg';
 import { updateConsole } from '../../console/build.js';
-import { startGateway } from '../../src/assembly/gateway.ts';
-import { checkConfig } from '../../src/config/config.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { startGateway } from '../../src/app/assembly/gateway.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import {
   axeViolations,
   browserTest,

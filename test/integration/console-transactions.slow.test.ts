@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
 import { updateConsole } from '../../console/build.js';
-import { readOptions } from '../../src/feed/subscription/read-options.ts';
+import { readOptions } from '../../src/data/feed/subscription/read-options.ts';
 import {
   axeViolations,
   browserTest,

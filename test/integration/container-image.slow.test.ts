@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from '@jest/globals';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { buildImage, pathIn, startImage } from '../support/containerfile.ts';
 import { addresses, send } from '../support/edge.ts';

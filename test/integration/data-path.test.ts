@@ -1,8 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import type { AssembledStore } from '../../src/assembly/store.ts';
-import type { KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import type { ConsistencyOptions, EntryResult, PutArguments } from '../../src/service/store.ts';
-import { revisionOf } from '../../src/service/entry.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
+import type { KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type {
+  ConsistencyOptions,
+  EntryResult,
+  PutArguments,
+} from '../../src/data/service/store.ts';
+import { revisionOf } from '../../src/data/service/entry.ts';
 import { rejectionOf } from '../support/bench.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { generousTimeouts } from '../support/timeouts.ts';

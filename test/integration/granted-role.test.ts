@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { inspect } from '../../src/replica/postgres/inspect.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { inspect } from '../../src/replication/replica/postgres/inspect.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { queryOnce, startTestCluster } from '../support/cluster.ts';
 
 const id = 'replica-1';
@@ -81,7 +81,7 @@ const variants = {
   identify: [[{ server: false, timeline: false }]],
 };
 
-const folder = new URL('../../src/replica/postgres/statements/', import.meta.url);
+const folder = new URL('../../src/replication/replica/postgres/statements/', import.meta.url);
 const modules = await Promise.all(
   readdirSync(folder).map((file) => import(new URL(file, folder).href)),
 );
@@ -90,7 +90,7 @@ const statements = modules
   .flatMap(([name, value]) => variants[name]?.map((args) => value(...args)) ?? [value])
   .filter(({ text = '' }) => /^\s*(select|with|insert|update|delete)/.test(text));
 
-/** The planner settings of the connections. See `settings` in replica/postgres/connection/connection.ts. */
+/** The planner settings of the connections. See `settings` in replication/replica/postgres/connection/connection.ts. */
 const common = ['jit=off', 'enable_seqscan=off'];
 const lanes = {
   read: [...common, 'enable_sort=off'],

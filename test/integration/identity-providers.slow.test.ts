@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { startGateway } from '../../src/assembly/gateway.ts';
-import { checkConfig } from '../../src/config/config.ts';
+import { startGateway } from '../../src/app/assembly/gateway.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
 import { capturedLog } from '../support/captured-log.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { addresses, send } from '../support/edge.ts';

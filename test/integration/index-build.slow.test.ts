@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { StoreError } from '../../src/errors.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { eventually, openStore, pause, waitUntilHealthy } from '../support/store.ts';
 

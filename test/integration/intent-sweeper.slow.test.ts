@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { openRecords } from '../../src/assembly/tenancy.ts';
-import { decodeCell } from '../../src/causality/cell-codec.ts';
-import { backupRecords } from '../../src/cli/backup/backup.ts';
+import { openRecords } from '../../src/app/assembly/tenancy.ts';
+import { decodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { backupRecords } from '../../src/app/cli/backup/backup.ts';
 import { consensusOnly, put } from '../service/transactions/support.ts';
 import { me } from '../support/bench.ts';
 import { startTestCluster } from '../support/cluster.ts';

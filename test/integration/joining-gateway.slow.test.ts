@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { startGateway } from '../../src/assembly/gateway.ts';
-import { checkConfig } from '../../src/config/config.ts';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { startGateway } from '../../src/app/assembly/gateway.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { eventually } from '../support/store.ts';
 
 test('a joining gateway without replicas leaves the port to its peers until none is left', async () => {

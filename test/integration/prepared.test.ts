@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { PreparedStatements } from '../../src/replica/postgres/connection/prepared.ts';
+import { PreparedStatements } from '../../src/replication/replica/postgres/connection/prepared.ts';
 import { startTestCluster } from '../support/cluster.ts';
 
 let cluster, client, statements;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { connect } from '../../src/replica/postgres/connection/connection.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { connect } from '../../src/replication/replica/postgres/connection/connection.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { certificatePath, startTlsProxy, type TlsProxy } from '../support/tls-proxy.ts';
 

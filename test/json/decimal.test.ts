@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import * as decimal from '../../src/json/decimal.ts';
+import * as decimal from '../../src/base/json/decimal.ts';
 
 test.each([
   ['+01.50', '1.50'],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { sameJson } from '../../src/json/equal.ts';
+import { sameJson } from '../../src/base/json/equal.ts';
 
 describe('sameJson compares numbers by value', () => {
   test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { RawJson, stringifyResult } from '../../src/json/raw.ts';
+import { RawJson, stringifyResult } from '../../src/base/json/raw.ts';
 
 test('emits each raw text verbatim at its position', () => {
   fc.assert(

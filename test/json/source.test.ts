@@ -6,7 +6,7 @@ import {
   memberSpans,
   nestingDepth,
   rootSource,
-} from '../../src/json/source.ts';
+} from '../../src/base/json/source.ts';
 
 /** Arbitrary JSON text with arbitrary indentation. */
 const spaced = fc

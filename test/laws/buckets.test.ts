@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { RING_SIZE, tokenOf } from '../../src/placement/token.ts';
+import { RING_SIZE, tokenOf } from '../../src/replication/placement/token.ts';
 import {
   bucketOf,
   emptyBucket,
@@ -8,7 +8,7 @@ import {
   tokensOfArcs,
   withRow,
   type BucketDigest,
-} from '../../src/replica/buckets.ts';
+} from '../../src/replication/replica/buckets.ts';
 
 const token = fc.integer({ min: 0, max: RING_SIZE - 1 });
 const digest = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
+import { digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
 import {
   emptyCell,
   join,
@@ -8,10 +8,15 @@ import {
   visibleVersions,
   write,
   type Cell,
-} from '../../src/causality/cell.ts';
-import { lastWriteWins, createLwwCell } from '../../src/causality/convergence.ts';
-import { covers, includes, merge, type VersionVector } from '../../src/causality/version-vector.ts';
-import { revisionOf } from '../../src/service/entry.ts';
+} from '../../src/replication/causality/cell.ts';
+import { lastWriteWins, createLwwCell } from '../../src/replication/causality/convergence.ts';
+import {
+  covers,
+  includes,
+  merge,
+  type VersionVector,
+} from '../../src/replication/causality/version-vector.ts';
+import { revisionOf } from '../../src/data/service/entry.ts';
 import { dotsOf, histories, statesOf, survivors, union } from '../causality/histories.ts';
 
 const text = (cell: Cell): string => JSON.stringify(encodeCell(cell));

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { decodeCell, digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
-import { emptyCell, type Cell, type Sibling } from '../../src/causality/cell.ts';
-import { compareDots } from '../../src/causality/dot.ts';
+import { decodeCell, digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, type Cell, type Sibling } from '../../src/replication/causality/cell.ts';
+import { compareDots } from '../../src/replication/causality/dot.ts';
 import { histories } from '../causality/histories.ts';
 import { anyCharacter } from '../support/any-character.ts';
 

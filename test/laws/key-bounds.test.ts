@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { keyAfter, prefixBounds } from '../../src/placement/key-bounds.ts';
+import { keyAfter, prefixBounds } from '../../src/replication/placement/key-bounds.ts';
 import { anyCharacter } from '../support/any-character.ts';
 
 /** The boundary code points of every UTF-8 length and of the surrogate range. */

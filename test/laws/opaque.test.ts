@@ -1,16 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { seenOf } from '../../src/causality/cell.ts';
-import { toEntry } from '../../src/service/entry.ts';
-import { keyspaceDefaults, type Keyspace } from '../../src/service/keyspaces/keyspace.ts';
+import { seenOf } from '../../src/replication/causality/cell.ts';
+import { toEntry } from '../../src/data/service/entry.ts';
+import { keyspaceDefaults, type Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
 import {
   verifyContext,
   verifyCursor,
   signContext,
   signCursor,
-} from '../../src/service/signing/signed-values.ts';
-import { createSigner, type TokenKind } from '../../src/service/signing/signer.ts';
-import { StoreError } from '../../src/errors.ts';
+} from '../../src/data/service/signing/signed-values.ts';
+import { createSigner, type TokenKind } from '../../src/data/service/signing/signer.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { histories } from '../causality/histories.ts';
 import { anyCharacter } from '../support/any-character.ts';
 

@@ -3,8 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { openDataDirectory, loadOrCreateSecret } from '../../src/local-cluster/data-directory.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+import {
+  openDataDirectory,
+  loadOrCreateSecret,
+} from '../../src/app/local-cluster/data-directory.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 
 let project;
 // Git hooks export GIT_DIR, which would point these commands at the real repository.

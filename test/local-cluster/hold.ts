@@ -1,9 +1,9 @@
 /** Stands in for a gateway: starts databases in the given directory, prints their URLs and waits to be killed. */
-import { ClusterError, createReplicaSpecs } from '../../src/local-cluster/cluster.ts';
-import { embeddedProvider } from '../../src/local-cluster/embedded-cluster.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+import { ClusterError, createReplicaSpecs } from '../../src/app/local-cluster/cluster.ts';
+import { embeddedProvider } from '../../src/app/local-cluster/embedded-cluster.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 import { copiedDatabases } from '../support/copied-database.ts';
 
 const [dataDirectory = '', count = '1'] = process.argv.slice(2);

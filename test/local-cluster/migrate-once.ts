@@ -1,6 +1,6 @@
 /** Migrates one database in a separate process, so that a test can run several concurrently. */
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 
 const [url = '', directory] = process.argv.slice(2);
 const where = directory === undefined ? {} : { directory };

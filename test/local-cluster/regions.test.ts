@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseRegionSettings } from '../../src/cli/admin/keyspace-regions.ts';
-import { parseLayout } from '../../src/cli/server/dev-layout.ts';
-import { writeClusterRecord } from '../../src/local-cluster/data-directory.ts';
-import { openDelayProxy } from '../../src/local-cluster/delay-proxy.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { parseRegionSettings } from '../../src/app/cli/admin/keyspace-regions.ts';
+import { parseLayout } from '../../src/app/cli/server/dev-layout.ts';
+import { writeClusterRecord } from '../../src/app/local-cluster/data-directory.ts';
+import { openDelayProxy } from '../../src/app/local-cluster/delay-proxy.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 
 describe('the regions of "quorate dev"', () => {
   let directory;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { selectReplicas } from '../../src/local-cluster/replica-selection.ts';
+import { selectReplicas } from '../../src/app/local-cluster/replica-selection.ts';
 
 /** Builds a cluster record. `3` is three replicas, `3+2` adds two new ones and `3-1` adds one that is leaving. */
 function remembered(text) {

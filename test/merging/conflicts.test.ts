@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { filterConflicts } from '../../src/feed/conflicts.ts';
+import { filterConflicts } from '../../src/data/feed/conflicts.ts';
 import { Bench, me } from '../support/bench.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
 

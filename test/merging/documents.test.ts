@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { AssembledStore } from '../../src/assembly/store.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { edit, key, keyspace, world } from './world.ts';
 

@@ -1,14 +1,20 @@
 import fc from 'fast-check';
-import { emptyCell, join, seenNothing, seenOf, type Cell } from '../../src/causality/cell.ts';
+import {
+  emptyCell,
+  join,
+  seenNothing,
+  seenOf,
+  type Cell,
+} from '../../src/replication/causality/cell.ts';
 import {
   withIdempotencyRecord,
   type Change,
   type MergingChange,
-} from '../../src/coordinator/write/change.ts';
-import { documentOrError } from '../../src/coordinator/write/compose-document.ts';
-import type { Edit } from '../../src/merging/edit.ts';
-import { documentFingerprints, mergedVersions } from '../../src/merging/merged-cell.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+} from '../../src/replication/coordinator/write/change.ts';
+import { documentOrError } from '../../src/replication/coordinator/write/compose-document.ts';
+import type { Edit } from '../../src/replication/merging/edit.ts';
+import { documentFingerprints, mergedVersions } from '../../src/replication/merging/merged-cell.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 
 /**
  * A step in a random history of one document on three replicas, which exchange states late, twice or out of order. The

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from '@jest/globals';
-import { documentVersion } from '../../src/coordinator/write/compose-document.ts';
-import { entryResolvers } from '../../src/graphql/resolvers/entries.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+import { documentVersion } from '../../src/replication/coordinator/write/compose-document.ts';
+import { entryResolvers } from '../../src/api/graphql/resolvers/entries.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 import { isolate, watch, withIndex } from '../feed/live/support.ts';
 import { caller, follow } from '../feed/simulated.ts';
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { emptyCell, join, type Cell } from '../../src/causality/cell.ts';
-import { decodeCell } from '../../src/causality/cell-codec.ts';
-import type { Edit } from '../../src/merging/edit.ts';
-import { mergedVersions } from '../../src/merging/merged-cell.ts';
+import { emptyCell, join, type Cell } from '../../src/replication/causality/cell.ts';
+import { decodeCell } from '../../src/replication/causality/cell-codec.ts';
+import type { Edit } from '../../src/replication/merging/edit.ts';
+import { mergedVersions } from '../../src/replication/merging/merged-cell.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import type { Operation } from './plain-json.ts';
 import { edit, key, keyspace, world } from './world.ts';

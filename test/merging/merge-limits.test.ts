@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { checkMergeable } from '../../src/merging/merge-limits.ts';
+import { checkMergeable } from '../../src/replication/merging/merge-limits.ts';
 
 const version = (chars, parts = 0) => ({ value: 'x'.repeat(chars), parts: { more: Array(parts) } });
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
-import type { Edit } from '../../src/merging/edit.ts';
+import type { Edit } from '../../src/replication/merging/edit.ts';
 
 /**
- * A reference model: the operations of a MERGE keyspace on a plain JSON value. It shares no code with src/merging.
+ * A reference model: the operations of a MERGE keyspace on a plain JSON value. It shares no code with src/replication/merging.
  * Objects are maps, which keep the order of their members, and scalars are JSON texts, which keep every digit.
  */
 export type Json = string | Json[] | Map<string, Json>;

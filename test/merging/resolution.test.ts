@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { currentVersion, isInConflict, withoutValues } from '../../src/service/entry.ts';
+import { currentVersion, isInConflict, withoutValues } from '../../src/data/service/entry.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const keyspace = 'whole';

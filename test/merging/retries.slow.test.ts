@@ -1,10 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { decodeCell, digestOf, encodeCell } from '../../src/causality/cell-codec.ts';
-import { emptyCell, join, seenNothing, seenOf, visibleVersions } from '../../src/causality/cell.ts';
-import { compose } from '../../src/coordinator/write/compose.ts';
-import { documentFingerprints, mergedRecord } from '../../src/merging/merged-cell.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+import { decodeCell, digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import {
+  emptyCell,
+  join,
+  seenNothing,
+  seenOf,
+  visibleVersions,
+} from '../../src/replication/causality/cell.ts';
+import { compose } from '../../src/replication/coordinator/write/compose.ts';
+import { documentFingerprints, mergedRecord } from '../../src/replication/merging/merged-cell.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 
 const numRuns = 200;
 const set = (path, value) => ({ kind: 'set', path, value: JSON.stringify(value) });

@@ -1,5 +1,5 @@
-import type { AssembledStore } from '../../src/assembly/store.ts';
-import type { Edit } from '../../src/merging/edit.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
+import type { Edit } from '../../src/replication/merging/edit.ts';
 import { Bench, me } from '../support/bench.ts';
 
 export const keyspace = 'lists';

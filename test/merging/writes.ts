@@ -1,11 +1,17 @@
-import { emptyCell, join, seenNothing, seenOf, type Cell } from '../../src/causality/cell.ts';
-import { decodeCell, encodeCell } from '../../src/causality/cell-codec.ts';
-import { withIdempotencyRecord } from '../../src/coordinator/write/change.ts';
-import { documentOrError } from '../../src/coordinator/write/compose-document.ts';
-import { StoreError } from '../../src/errors.ts';
-import { documentFingerprints, mergedVersions } from '../../src/merging/merged-cell.ts';
+import {
+  emptyCell,
+  join,
+  seenNothing,
+  seenOf,
+  type Cell,
+} from '../../src/replication/causality/cell.ts';
+import { decodeCell, encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { withIdempotencyRecord } from '../../src/replication/coordinator/write/change.ts';
+import { documentOrError } from '../../src/replication/coordinator/write/compose-document.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { documentFingerprints, mergedVersions } from '../../src/replication/merging/merged-cell.ts';
 import { savedBy, type Operation } from './plain-json.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 
 /** One operation, and the replica that mints it. The clocks of the three replicas differ by several steps. */
 export interface Step {

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { ballotTimeUs, advanceBallot } from '../../src/causality/ballot.ts';
-import { PI } from '../../src/causality/dot.ts';
-import { cachedPromiseTtlMs } from '../../src/paxos/acceptor.ts';
-import { verdictOf } from '../../src/paxos/evidence.ts';
+import { ballotTimeUs, advanceBallot } from '../../src/replication/causality/ballot.ts';
+import { PI } from '../../src/replication/causality/dot.ts';
+import { cachedPromiseTtlMs } from '../../src/replication/paxos/acceptor.ts';
+import { verdictOf } from '../../src/replication/paxos/evidence.ts';
 
 test('a write under a ballot that predates it is found to be superseded', () => {
   const [base, mine] = [advanceBallot(7, 1_000), advanceBallot(7, 2_000)];

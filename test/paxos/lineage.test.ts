@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { truncateLineage } from '../../src/paxos/lineage.ts';
+import { truncateLineage } from '../../src/replication/paxos/lineage.ts';
 
 test('a lineage is truncated after a ballot whose own version continues it', () => {
   const versions = Array.from({ length: 20 }, (_, index) => 100 - index);

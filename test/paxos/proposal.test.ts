@@ -1,9 +1,13 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import { advanceBallot, nextBallot } from '../../src/causality/ballot.ts';
-import { emptyCell, visibleVersions, type Cell } from '../../src/causality/cell.ts';
-import { promiseGraceMs } from '../../src/paxos/acceptor.ts';
-import { Proposal, type ProposedOperation, type Step } from '../../src/paxos/proposal.ts';
-import { consensusRules } from '../../src/paxos/proposer.ts';
+import { advanceBallot, nextBallot } from '../../src/replication/causality/ballot.ts';
+import { emptyCell, visibleVersions, type Cell } from '../../src/replication/causality/cell.ts';
+import { promiseGraceMs } from '../../src/replication/paxos/acceptor.ts';
+import {
+  Proposal,
+  type ProposedOperation,
+  type Step,
+} from '../../src/replication/paxos/proposal.ts';
+import { consensusRules } from '../../src/replication/paxos/proposer.ts';
 
 // Each test feeds replica responses to a proposal and checks its next step.
 const nowMs = Date.UTC(2027, 0, 1);

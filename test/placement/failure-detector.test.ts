@@ -7,7 +7,7 @@ import {
   initialHealth,
   type Observation,
   type ReplicaHealth,
-} from '../../src/placement/failure-detector.ts';
+} from '../../src/replication/placement/failure-detector.ts';
 
 const response = (atMs: number, latencyMs = 1): Observation => ({ ok: true, atMs, latencyMs });
 const timeout = (atMs: number): Observation => ({ ok: false, atMs, fault: 'TIMEOUT' });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { createTopology, allMembers } from '../../src/placement/membership.ts';
-import { extraResponses } from '../../src/placement/joint-placement.ts';
-import { createPlacement } from '../../src/placement/preference-list.ts';
-import { majority } from '../../src/placement/quorum.ts';
+import { createTopology, allMembers } from '../../src/replication/placement/membership.ts';
+import { extraResponses } from '../../src/replication/placement/joint-placement.ts';
+import { createPlacement } from '../../src/replication/placement/preference-list.ts';
+import { majority } from '../../src/replication/placement/quorum.ts';
 
 const members = (...ids) => ids.map((id) => ({ id }));
 const moving = (from, to, stage = 'JOINT') =>

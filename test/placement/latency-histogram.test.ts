@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { LatencyHistogram } from '../../src/placement/latency-histogram.ts';
-import { isSlow } from '../../src/placement/relative-latency.ts';
+import { LatencyHistogram } from '../../src/replication/placement/latency-histogram.ts';
+import { isSlow } from '../../src/replication/placement/relative-latency.ts';
 
 function recordOf(latencies: readonly number[], atMs = 0): LatencyHistogram {
   const record = new LatencyHistogram();

@@ -1,9 +1,13 @@
 import { expect, test } from '@jest/globals';
-import { LeaderTable } from '../../src/service/cluster/leader-table.ts';
-import { initialLeadership, leadersOf } from '../../src/placement/leaders.ts';
-import { createTopology } from '../../src/placement/membership.ts';
-import { createPlacement } from '../../src/placement/preference-list.ts';
-import { markUnavailable, noElections, markReturned } from '../../src/topology/leaders/election.ts';
+import { LeaderTable } from '../../src/data/metadata/cluster/leader-table.ts';
+import { initialLeadership, leadersOf } from '../../src/replication/placement/leaders.ts';
+import { createTopology } from '../../src/replication/placement/membership.ts';
+import { createPlacement } from '../../src/replication/placement/preference-list.ts';
+import {
+  markUnavailable,
+  noElections,
+  markReturned,
+} from '../../src/data/topology/leaders/election.ts';
 
 function placed(count: number) {
   const members = Array.from({ length: count }, (_, index) => ({

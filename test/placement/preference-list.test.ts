@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { createTopology, type Member } from '../../src/placement/membership.ts';
+import { createTopology, type Member } from '../../src/replication/placement/membership.ts';
 import {
   createPlacement,
   ownedPartitions,
   preferenceListOf,
-} from '../../src/placement/preference-list.ts';
+} from '../../src/replication/placement/preference-list.ts';
 
 const cluster = (...ids: string[]) =>
   createTopology({ epoch: 1, members: ids.map((id) => ({ id })) });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { verdict, type Tally } from '../../src/placement/quorum.ts';
+import { verdict, type Tally } from '../../src/replication/placement/quorum.ts';
 
 const tallies: fc.Arbitrary<Tally> = fc
   .record({ sent: fc.nat(9), need: fc.nat(10), good: fc.nat(9), bad: fc.nat(9) })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { murmur3, tokenOf } from '../../src/placement/token.ts';
+import { murmur3, tokenOf } from '../../src/replication/placement/token.ts';
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const hashOf = (value: string, seed: number): number => {

@@ -4,10 +4,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import pg from 'pg';
-import { createModelSchema } from '../../src/graphql/models/model-schema.ts';
-import { keyspaceFor } from '../../src/models/model-keyspace.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { createModelSchema } from '../../src/api/graphql/models/model-schema.ts';
+import { keyspaceFor } from '../../src/data/models/model-keyspace.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import {
   admin,
   baseSchema,

@@ -1,5 +1,5 @@
-import { leadingRelations } from '../../src/queries/joins.ts';
-import { adviseIndex, indexConditionsOf, planQuery } from '../../src/queries/plan.ts';
+import { leadingRelations } from '../../src/data/queries/joins.ts';
+import { adviseIndex, indexConditionsOf, planQuery } from '../../src/data/queries/plan.ts';
 import { compile } from '../graphql/models/support.ts';
 import * as f from './filters.ts';
 

@@ -1,4 +1,4 @@
-import { maxGroups, Summarizer } from '../../src/queries/summarizer.ts';
+import { maxGroups, Summarizer } from '../../src/data/queries/summarizer.ts';
 
 const shape = { name: 'T', objects: {}, fields: [{ name: 'name', isCaseInsensitive: true }] };
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Admission } from '../../src/quotas/admission.ts';
-import type { Quota } from '../../src/tenancy/tenant-record.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import type { Quota } from '../../src/security/tenancy/tenant-record.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const weight = { cost: 1 };

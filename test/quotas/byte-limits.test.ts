@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { byteLimitsFor } from '../../src/quotas/gateway-budget.ts';
+import { byteLimitsFor } from '../../src/security/quotas/gateway-budget.ts';
 
 const mib = 1_048_576;
 

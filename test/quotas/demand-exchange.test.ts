@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { Admission } from '../../src/quotas/admission.ts';
-import { DemandExchange } from '../../src/quotas/demand-exchange.ts';
-import { Gossip } from '../../src/gossip/gossip.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { DemandExchange } from '../../src/security/quotas/demand-exchange.ts';
+import { Gossip } from '../../src/replication/gossip/gossip.ts';
 import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import type { Quota } from '../../src/tenancy/tenant-record.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import type { Quota } from '../../src/security/tenancy/tenant-record.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 /** Several gateways that share a manual clock and three gossip tables. */

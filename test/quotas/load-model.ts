@@ -1,7 +1,7 @@
-import { TenantQueue } from '../../src/quotas/tenant-queue.ts';
-import { WorkQueue } from '../../src/quotas/work-queue.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
-import { ReplicaBacklog } from '../../src/runtime/replica-backlog.ts';
+import { TenantQueue } from '../../src/security/quotas/tenant-queue.ts';
+import { WorkQueue } from '../../src/security/quotas/work-queue.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
+import { ReplicaBacklog } from '../../src/base/runtime/replica-backlog.ts';
 import { runSeed } from '../support/seed.ts';
 
 /** An operation makes `steps` replica calls in a row. All times are per step. */

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
-import { withReadMeter } from '../../src/quotas/metered-reads.ts';
-import { discardReads, readMeterOf } from '../../src/replica/read-meter.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
+import { withReadMeter } from '../../src/security/quotas/metered-reads.ts';
+import { discardReads, readMeterOf } from '../../src/replication/replica/read-meter.ts';
 
 /** A request may keep 3 MB, and its tenant may hold 7 MB. */
 const megabyte = 1_000_000;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { defaultBudgetLimits, GatewayBudget } from '../../src/quotas/gateway-budget.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
 
 const holders = {
   tenant: () => [{ heldBytes: 0 }],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { localShare, integerShare } from '../../src/quotas/share.ts';
+import { localShare, integerShare } from '../../src/security/quotas/share.ts';
 
 describe('the shares of a limit', () => {
   const demands = fc.array(fc.double({ min: 0, max: 10_000, noNaN: true }), {

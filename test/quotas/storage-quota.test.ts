@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals';
-import type { Store, StoreWriteResult } from '../../src/service/store.ts';
-import { StoreError } from '../../src/errors.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { StorageQuota } from '../../src/quotas/storage-quota.ts';
-import { StorageUsage } from '../../src/quotas/storage-usage.ts';
-import { ReplicaError } from '../../src/replica/replica.ts';
-import type { SizePage, GossipTable } from '../../src/replica/gossip-table.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import type { Store, StoreWriteResult } from '../../src/data/service/store.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { StorageQuota } from '../../src/security/quotas/storage-quota.ts';
+import { StorageUsage } from '../../src/security/quotas/storage-usage.ts';
+import { ReplicaError } from '../../src/replication/replica/replica.ts';
+import type { SizePage, GossipTable } from '../../src/replication/replica/gossip-table.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const me = { tenant: 'acme' };

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from '@jest/globals';
-import { Admission } from '../../src/quotas/admission.ts';
-import { limitStore } from '../../src/quotas/limited-store.ts';
-import { StorageUsage } from '../../src/quotas/storage-usage.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { limitStore } from '../../src/security/quotas/limited-store.ts';
+import { StorageUsage } from '../../src/security/quotas/storage-usage.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { openOverMemory } from '../support/over-memory.ts';
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../src/errors.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { GatewayBudget } from '../../src/quotas/gateway-budget.ts';
-import { meterScans } from '../../src/quotas/limited-store.ts';
-import { userLimitsOf } from '../../src/quotas/user-limits.ts';
-import type { Principal } from '../../src/tenancy/principal.ts';
-import type { Quota } from '../../src/tenancy/tenant-record.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
+import { meterScans } from '../../src/security/quotas/limited-store.ts';
+import { userLimitsOf } from '../../src/security/quotas/user-limits.ts';
+import type { Principal } from '../../src/security/tenancy/principal.ts';
+import type { Quota } from '../../src/security/tenancy/tenant-record.ts';
 import { principalOf } from '../support/edge-users.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { ReplicaBacklog } from '../../src/runtime/replica-backlog.ts';
+import { ReplicaBacklog } from '../../src/base/runtime/replica-backlog.ts';
 import { runMs, simulate, type Load, type Result, type Scenario } from './load-model.ts';
 
 /** The gateway can serve 1,000 gets per second, 200 transactions or 100 scans. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { AbandonedPromises } from '../../src/repair/abandoned-promises.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { AbandonedPromises } from '../../src/replication/repair/abandoned-promises.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 /** Watches a replica that accepts the finishing round `lateMs` after the majority. */

@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
-import { bootstrapCluster } from '../../src/repair/identity/bootstrap.ts';
-import { Incarnations } from '../../src/repair/identity/incarnations.ts';
-import { GuardedReplica } from '../../src/replica/guard/guarded-replica.ts';
+import { bootstrapCluster } from '../../src/replication/repair/identity/bootstrap.ts';
+import { Incarnations } from '../../src/replication/repair/identity/incarnations.ts';
+import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
 import type { MemoryIdentity } from '../support/memory-replica/memory-identity.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import { ReplicaError } from '../../src/replica/replica.ts';
-import type { Clock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { seededRandom, type Random } from '../../src/runtime/random.ts';
+import { ReplicaError } from '../../src/replication/replica/replica.ts';
+import type { Clock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { seededRandom, type Random } from '../../src/base/runtime/random.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const deadlineMs = 1_000_000;

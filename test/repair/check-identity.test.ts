@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import type { ReplicaIdentity, Observation } from '../../src/replica/identity.ts';
-import { WrongDatabaseError } from '../../src/replica/wrong-database.ts';
+import type { ReplicaIdentity, Observation } from '../../src/replication/replica/identity.ts';
+import { WrongDatabaseError } from '../../src/replication/replica/wrong-database.ts';
 import {
   classifyPause,
   rejectWrongDatabase,
   findDataLoss,
-} from '../../src/repair/identity/check-identity.ts';
+} from '../../src/replication/repair/identity/check-identity.ts';
 
 const location = { server: '7001/16384', timeline: 1 };
 const member: ReplicaIdentity = {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { copyRows } from '../../src/repair/hand-over/copy-rows.ts';
+import { copyRows } from '../../src/replication/repair/hand-over/copy-rows.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 test('the first replica error fails the copy, and a second one is not an unhandled rejection', async () => {

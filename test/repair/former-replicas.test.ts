@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { emptyCell } from '../../src/causality/cell.ts';
-import { MisplacedRows } from '../../src/repair/anti-entropy/misplaced-rows.ts';
-import { deliverHints } from '../../src/repair/hints/hint-delivery.ts';
-import { fullRing } from '../../src/replica/buckets.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { emptyCell } from '../../src/replication/causality/cell.ts';
+import { MisplacedRows } from '../../src/replication/repair/anti-entropy/misplaced-rows.ts';
+import { deliverHints } from '../../src/replication/repair/hints/hint-delivery.ts';
+import { fullRing } from '../../src/replication/replica/buckets.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const inTime = { deadlineMs: Infinity };

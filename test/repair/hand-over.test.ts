@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { advanceBallot } from '../../src/causality/ballot.ts';
-import { ballotOf, emptyCell } from '../../src/causality/cell.ts';
-import { finishRound } from '../../src/coordinator/finish-round.ts';
-import { handOver } from '../../src/repair/hand-over/hand-over.ts';
+import { advanceBallot } from '../../src/replication/causality/ballot.ts';
+import { ballotOf, emptyCell } from '../../src/replication/causality/cell.ts';
+import { finishRound } from '../../src/replication/coordinator/finish-round.ts';
+import { handOver } from '../../src/replication/repair/hand-over/hand-over.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const clear = (bench, view) =>

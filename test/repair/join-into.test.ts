@@ -1,8 +1,18 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenNothing, seenOf, write, type Cell } from '../../src/causality/cell.ts';
-import { lastWriteWins, keepSiblings, createLwwCell } from '../../src/causality/convergence.ts';
-import { joinInto } from '../../src/repair/join-into.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import {
+  emptyCell,
+  seenNothing,
+  seenOf,
+  write,
+  type Cell,
+} from '../../src/replication/causality/cell.ts';
+import {
+  lastWriteWins,
+  keepSiblings,
+  createLwwCell,
+} from '../../src/replication/causality/convergence.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 

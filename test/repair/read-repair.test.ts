@@ -1,10 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/causality/cell-codec.ts';
-import { emptyCell, seenNothing, write, type Cell } from '../../src/causality/cell.ts';
-import { keepSiblings } from '../../src/causality/convergence.ts';
-import { converge, ReadRepair, type ReplicaCopy } from '../../src/repair/read-repair.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { emptyCell, seenNothing, write, type Cell } from '../../src/replication/causality/cell.ts';
+import { keepSiblings } from '../../src/replication/causality/convergence.ts';
+import {
+  converge,
+  ReadRepair,
+  type ReplicaCopy,
+} from '../../src/replication/repair/read-repair.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { Readmission } from '../../src/repair/identity/readmission.ts';
-import { GuardedReplica } from '../../src/replica/guard/guarded-replica.ts';
+import { Readmission } from '../../src/replication/repair/identity/readmission.ts';
+import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const within = (clock: ManualClock) => ({ deadlineMs: clock.monotonicMs() + 1_000 });

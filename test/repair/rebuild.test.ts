@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import type { RepairKeyspace } from '../../src/repair/anti-entropy/repair-keyspace.ts';
-import { RepairTally } from '../../src/repair/anti-entropy/repair-summary.ts';
-import { isComplete, rebuildKeyspaces } from '../../src/repair/identity/rebuild.ts';
+import type { RepairKeyspace } from '../../src/replication/repair/anti-entropy/repair-keyspace.ts';
+import { RepairTally } from '../../src/replication/repair/anti-entropy/repair-summary.ts';
+import { isComplete, rebuildKeyspaces } from '../../src/replication/repair/identity/rebuild.ts';
 
 /** Rebuilds keyspaces that each fail the given number of passes. */
 async function rebuild(failures: Readonly<Record<string, number>>) {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { Mirrors } from '../../src/assembly/mirrors.ts';
+import { Mirrors } from '../../src/app/assembly/mirrors.ts';
 import { me } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 

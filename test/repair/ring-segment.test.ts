@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { segmentFrom } from '../../src/repair/anti-entropy/ring-segment.ts';
-import { tokensOfArcs, fullRing } from '../../src/replica/buckets.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { segmentFrom } from '../../src/replication/repair/anti-entropy/ring-segment.ts';
+import { tokensOfArcs, fullRing } from '../../src/replication/replica/buckets.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 
 test.each([1, 7, 256, 1_000])(
   'segments of any length cover each token of %i steps once',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { nextBallot } from '../../src/causality/ballot.ts';
+import { nextBallot } from '../../src/replication/causality/ballot.ts';
 import {
   emptyCell,
   join,
@@ -8,9 +8,13 @@ import {
   write,
   type Cell,
   type Seen,
-} from '../../src/causality/cell.ts';
-import { lastWriteWins, keepSiblings, createLwwCell } from '../../src/causality/convergence.ts';
-import { resolveStaleCopy } from '../../src/repair/identity/stale-copy.ts';
+} from '../../src/replication/causality/cell.ts';
+import {
+  lastWriteWins,
+  keepSiblings,
+  createLwwCell,
+} from '../../src/replication/causality/convergence.ts';
+import { resolveStaleCopy } from '../../src/replication/repair/identity/stale-copy.ts';
 import { consensusCell, intentFor } from '../support/intent-cells.ts';
 
 const staleCopy = { replica: 'old', beforeMs: 1_000 };

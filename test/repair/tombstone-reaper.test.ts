@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { emptyCell, seenNothing, write, type Cell } from '../../src/causality/cell.ts';
-import { keepSiblings } from '../../src/causality/convergence.ts';
-import { settlementId } from '../../src/causality/outcomes.ts';
-import { TombstoneReaper } from '../../src/repair/anti-entropy/tombstone-reaper.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { emptyCell, seenNothing, write, type Cell } from '../../src/replication/causality/cell.ts';
+import { keepSiblings } from '../../src/replication/causality/convergence.ts';
+import { settlementId } from '../../src/replication/causality/outcomes.ts';
+import { TombstoneReaper } from '../../src/replication/repair/anti-entropy/tombstone-reaper.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { simulated } from '../feed/simulated.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';

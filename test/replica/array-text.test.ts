@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { formatArray } from '../../src/replica/postgres/connection/array-text.ts';
+import { formatArray } from '../../src/replication/replica/postgres/connection/array-text.ts';
 
 test('formats primitives as a Postgres array literal and rejects objects', () => {
   const strings = ['', 'a', 'NULL', '{,}', 'a "b"', 'c\\d', 'ä\n'];

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { Batcher } from '../../src/replica/postgres/batching/batcher.ts';
-import { alone } from '../../src/replica/postgres/batching/call-kind.ts';
-import { NeverSentError } from '../../src/replica/replica.ts';
+import { Batcher } from '../../src/replication/replica/postgres/batching/batcher.ts';
+import { alone } from '../../src/replication/replica/postgres/batching/call-kind.ts';
+import { NeverSentError } from '../../src/replication/replica/replica.ts';
 
 /** Returns a batcher that never connects, with a manual clock. */
 function stuck() {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { GuardedReplica } from '../../src/replica/guard/guarded-replica.ts';
-import { Batcher } from '../../src/replica/postgres/batching/batcher.ts';
-import { alone } from '../../src/replica/postgres/batching/call-kind.ts';
-import { responseTimeout } from '../../src/replica/postgres/batching/call-timeout.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
+import { Batcher } from '../../src/replication/replica/postgres/batching/batcher.ts';
+import { alone } from '../../src/replication/replica/postgres/batching/call-kind.ts';
+import { responseTimeout } from '../../src/replication/replica/postgres/batching/call-timeout.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const kind = alone({ name: 'read', statement: { name: '', text: '' }, values: [], reply: () => 0 });

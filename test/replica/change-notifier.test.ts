@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import type { Connection } from '../../src/replica/postgres/connection/connection.ts';
-import { ChangeNotifier } from '../../src/replica/postgres/changes/change-notifier.ts';
+import type { Connection } from '../../src/replication/replica/postgres/connection/connection.ts';
+import { ChangeNotifier } from '../../src/replication/replica/postgres/changes/change-notifier.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 /** Returns the notifications and listener checks in each second of steady writes. */

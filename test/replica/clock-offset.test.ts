@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { updateClockOffset } from '../../src/replica/postgres/connection/clock-offset.ts';
+import { updateClockOffset } from '../../src/replication/replica/postgres/connection/clock-offset.ts';
 
 /** Returns a reading from a server that is `aheadMs` ahead. `there` and `back` are the one-way delays in ms. */
 const answer = (aheadMs: number, there: number, back: number, sentMs = 1_000_000) => ({

@@ -1,7 +1,7 @@
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
-import { connect } from '../../src/replica/postgres/connection/connection.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { connect } from '../../src/replication/replica/postgres/connection/connection.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 
 test('a disconnect while connecting rejects with DOWN and does not call onLost', async () => {
   const server = createServer((socket) => {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import pg from 'pg';
-import { toReplicaError } from '../../src/replica/postgres/connection/errors.ts';
+import { toReplicaError } from '../../src/replication/replica/postgres/connection/errors.ts';
 
 function said(code: string, message = 'no') {
   return Object.assign(new pg.DatabaseError(message, 0, 'error'), { code });

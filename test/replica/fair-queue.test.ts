@@ -1,6 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { FairQueue, type QueueItem } from '../../src/replica/postgres/batching/fair-queue.ts';
+import {
+  FairQueue,
+  type QueueItem,
+} from '../../src/replication/replica/postgres/batching/fair-queue.ts';
 
 interface Call extends QueueItem {
   readonly nth: number;

@@ -1,6 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { gatewayLevel } from '../../src/replica/gateway-level.ts';
-import { gatewayName, levelOfSession } from '../../src/replica/postgres/gateway-names.ts';
+import { gatewayLevel } from '../../src/replication/replica/gateway-level.ts';
+import {
+  gatewayName,
+  levelOfSession,
+} from '../../src/replication/replica/postgres/gateway-names.ts';
 
 test.each([
   ['quorate', 0],

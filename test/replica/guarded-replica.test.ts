@@ -1,12 +1,12 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { seenNothing, emptyCell, write } from '../../src/causality/cell.ts';
-import { GuardedReplica } from '../../src/replica/guard/guarded-replica.ts';
+import { seenNothing, emptyCell, write } from '../../src/replication/causality/cell.ts';
+import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
 import {
   InFlightLimitError,
   NeverSentError,
   ConnectTimeoutError,
-} from '../../src/replica/replica.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+} from '../../src/replication/replica/replica.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';

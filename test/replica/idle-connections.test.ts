@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
-import type { Connection } from '../../src/replica/postgres/connection/connection.ts';
+import type { Connection } from '../../src/replication/replica/postgres/connection/connection.ts';
 import {
   createSlot,
   idleTimeoutMs,
   takeIdleConnections,
-} from '../../src/replica/postgres/batching/slot.ts';
+} from '../../src/replication/replica/postgres/batching/slot.ts';
 
 const nowMs = 1_000_000;
 

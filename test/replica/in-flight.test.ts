@@ -3,7 +3,7 @@ import {
   holdsKeys,
   shouldSendBatch,
   type QueuedCalls,
-} from '../../src/replica/postgres/batching/in-flight.ts';
+} from '../../src/replication/replica/postgres/batching/in-flight.ts';
 
 const queued = (calls: number): QueuedCalls => ({ calls, maxBatchSize: 256, isBatchable: true });
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { tokenOf } from '../../src/placement/token.ts';
-import { mayContain, KeyBloomFilter } from '../../src/replica/key-bloom-filter.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
+import { mayContain, KeyBloomFilter } from '../../src/replication/replica/key-bloom-filter.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 
 /** Returns a filter that is kept in sync with `keys`. */
 function createFilter(keys: Set<string>) {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { jobLease } from '../../src/replica/lease.ts';
+import { jobLease } from '../../src/replication/replica/lease.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 

@@ -1,5 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { nextOutageLogState, initialOutageLogState } from '../../src/replica/guard/outages.ts';
+import {
+  nextOutageLogState,
+  initialOutageLogState,
+} from '../../src/replication/replica/guard/outages.ts';
 
 /** Returns the time and change count of each log line, for a replica that changes state at these times. */
 function linesOf(changesAtMs: readonly number[], untilMs: number): readonly [number, number][] {

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { shouldSendBatch } from '../../src/replica/postgres/batching/in-flight.ts';
-import { Pacing } from '../../src/replica/postgres/batching/pacing.ts';
+import { shouldSendBatch } from '../../src/replication/replica/postgres/batching/in-flight.ts';
+import { Pacing } from '../../src/replication/replica/postgres/batching/pacing.ts';
 import {
   createSlot,
   inFlightBatches,
   type Slot,
-} from '../../src/replica/postgres/batching/slot.ts';
+} from '../../src/replication/replica/postgres/batching/slot.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const openPacing = () =>

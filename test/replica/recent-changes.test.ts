@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { recentChanges } from '../../src/replica/postgres/changes/recent-changes.ts';
+import { recentChanges } from '../../src/replication/replica/postgres/changes/recent-changes.ts';
 
 /** Returns a truncated result: 100 of 300 changes to one key. */
 function cut(statement: string, key: string): (string | number | boolean)[][] {

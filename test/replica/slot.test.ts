@@ -4,7 +4,7 @@ import {
   needsLastConnection,
   occupy,
   vacate,
-} from '../../src/replica/postgres/batching/slot.ts';
+} from '../../src/replication/replica/postgres/batching/slot.ts';
 
 const [large, small] = [true, false].map((isLarge) => ({ kind: {}, isLarge }));
 

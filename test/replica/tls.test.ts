@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { tlsAttempts } from '../../src/replica/postgres/connection/tls.ts';
+import { tlsAttempts } from '../../src/replication/replica/postgres/connection/tls.ts';
 import { certificatePath } from '../support/tls-proxy.ts';
 
 /** Describes each attempt: plain text, or the certificate check. */

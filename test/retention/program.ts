@@ -3,9 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 import { getHeapSnapshot, queryObjects } from 'node:v8';
 import { json } from 'node:stream/consumers';
 import { buildSchema, parse } from 'graphql';
-import { rootSource } from '../../src/json/source.ts';
-import { withRawJson } from '../../src/graphql/execution/json-variables.ts';
-import { SchemaCache } from '../../src/graphql/tenant-schemas/schema-cache.ts';
+import { rootSource } from '../../src/base/json/source.ts';
+import { withRawJson } from '../../src/api/graphql/execution/json-variables.ts';
+import { SchemaCache } from '../../src/api/graphql/tenant-schemas/schema-cache.ts';
 
 const sdl = 'type Task @model { id: ID! title: String }';
 const markerClasses = new Map();

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { featureLevels, gatewayLevel } from '../../src/replica/gateway-level.ts';
+import { featureLevels, gatewayLevel } from '../../src/replication/replica/gateway-level.ts';
 import { eventually } from '../support/store.ts';
 import { checkFormatRefused, checkRefusal, checkSame, checkSucceeded } from './checks.ts';
 import { takeSnapshot, tenant, type Dataset } from './dataset.ts';

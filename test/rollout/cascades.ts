@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { featureLevels } from '../../src/replica/gateway-level.ts';
+import { featureLevels } from '../../src/replication/replica/gateway-level.ts';
 import { eventually } from '../support/store.ts';
 import { createTenant, request } from './api.ts';
 import type { Gateway } from './deployment.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { featureLevels } from '../../src/replica/gateway-level.ts';
+import { featureLevels } from '../../src/replication/replica/gateway-level.ts';
 import {
   checkCounter,
   checkDetected,

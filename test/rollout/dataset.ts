@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { featureLevels } from '../../src/replica/gateway-level.ts';
+import { featureLevels } from '../../src/replication/replica/gateway-level.ts';
 import { eventually } from '../support/store.ts';
 import { asOperator, createKey, createTenant, request } from './api.ts';
 import type { Gateway } from './deployment.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
-import { levelOfSession } from '../../src/replica/postgres/gateway-names.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
+import { levelOfSession } from '../../src/replication/replica/postgres/gateway-names.ts';
 import { operatorKey } from '../soak/gateways.ts';
 import { queryOnce } from '../support/cluster.ts';
 import { runProgram, type RunningProgram } from '../support/process.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { featureLevels } from '../../src/replica/gateway-level.ts';
+import { featureLevels } from '../../src/replication/replica/gateway-level.ts';
 import { createTenant, request } from './api.ts';
 import { checkCounter, checkNothingLost } from './checks.ts';
 import type { Gateway } from './deployment.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { forEachLimited } from '../../src/runtime/limiter.ts';
+import { forEachLimited } from '../../src/base/runtime/limiter.ts';
 import { eventually } from '../support/store.ts';
 import { asOperator } from './api.ts';
 import { checkDetected } from './checks.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { featureLevels } from '../../src/replica/gateway-level.ts';
+import { featureLevels } from '../../src/replication/replica/gateway-level.ts';
 import { asOperator, createTenant, request } from './api.ts';
 import {
   backUp,

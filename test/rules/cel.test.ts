@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { compileCondition } from '../../src/rules/condition.ts';
-import { JsonInput } from '../../src/rules/json-input.ts';
-import { Scope } from '../../src/rules/scope.ts';
+import { compileCondition } from '../../src/data/rules/condition.ts';
+import { JsonInput } from '../../src/data/rules/json-input.ts';
+import { Scope } from '../../src/data/rules/scope.ts';
 
 const value = new JsonInput(
   JSON.stringify({ n: 2, none: null, ttl: '90m', list: ['a', 2, null], roles: { ada: { w: 1 } } }),

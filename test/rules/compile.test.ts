@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { compileRules, usesNewerConditions } from '../../src/rules/compile.ts';
+import { compileRules, usesNewerConditions } from '../../src/data/rules/compile.ts';
 
 const valid = { keys: 'posts/{id}', allow: ['READ', 'CREATE', 'UPDATE'] };
 

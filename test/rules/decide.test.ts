@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { compileRules } from '../../src/rules/compile.ts';
-import { decide } from '../../src/rules/decide.ts';
-import { explainAccess } from '../../src/rules/explain.ts';
-import { JsonInput } from '../../src/rules/json-input.ts';
-import { matchPattern, parsePattern } from '../../src/rules/pattern.ts';
+import { compileRules } from '../../src/data/rules/compile.ts';
+import { decide } from '../../src/data/rules/decide.ts';
+import { explainAccess } from '../../src/data/rules/explain.ts';
+import { JsonInput } from '../../src/data/rules/json-input.ts';
+import { matchPattern, parsePattern } from '../../src/data/rules/pattern.ts';
 
 const json = (value) => new JsonInput(JSON.stringify(value));
 const compile = (...conditions) =>

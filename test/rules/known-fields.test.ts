@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { dyn } from '../../src/rules/cel/static-type.ts';
-import { compileRules } from '../../src/rules/compile.ts';
-import { decide } from '../../src/rules/decide.ts';
-import { JsonInput } from '../../src/rules/json-input.ts';
+import { dyn } from '../../src/data/rules/cel/static-type.ts';
+import { compileRules } from '../../src/data/rules/compile.ts';
+import { decide } from '../../src/data/rules/decide.ts';
+import { JsonInput } from '../../src/data/rules/json-input.ts';
 
 const record = new JsonInput('{"owner":"ada","place":{"city":"Oslo"},"status":"open"}');
 const requester = { claims: { sub: 'ada' }, nowMs: 0, recordType: dyn, lookup: () => undefined };

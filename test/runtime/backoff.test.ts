@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { backoffMs } from '../../src/runtime/backoff.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { backoffMs } from '../../src/base/runtime/backoff.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 
 const backoff = { initialMs: 100, maxMs: 1_000 };
 

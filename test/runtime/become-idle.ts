@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { processHeap } from '../../src/runtime/heap.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { processHeap } from '../../src/base/runtime/heap.ts';
 
 /** Allocates garbage and prints the resident memory before and after a collection. */
 const megabytes = (): number => Math.round(process.memoryUsage.rss() / 1_048_576);

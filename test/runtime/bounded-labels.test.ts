@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { BoundedLabels } from '../../src/runtime/bounded-labels.ts';
+import { BoundedLabels } from '../../src/base/runtime/bounded-labels.ts';
 
 test('names beyond the limit share one label', () => {
   const names = new BoundedLabels(3);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { createSkewReporter } from '../../src/runtime/clock-report.ts';
-import { ClusterClock } from '../../src/runtime/cluster-clock.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { createSkewReporter } from '../../src/base/runtime/clock-report.ts';
+import { ClusterClock } from '../../src/base/runtime/cluster-clock.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 const hourMs = 3_600_000;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parseDateTime } from '../../src/runtime/date-time.ts';
+import { parseDateTime } from '../../src/base/runtime/date-time.ts';
 
 test.each([
   ['2027-01-31T00:00:00Z', '2027-01-31T00:00:00.000Z'],

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { deadlineIn, withDeadline, withTimeout } from '../../src/runtime/deadline.ts';
+import { deadlineIn, withDeadline, withTimeout } from '../../src/base/runtime/deadline.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 test('work that settles in time passes on its result or error and leaves no timer', async () => {

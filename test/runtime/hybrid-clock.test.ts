@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { maxClockLeadUs, HybridClock } from '../../src/runtime/hybrid-clock.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { maxClockLeadUs, HybridClock } from '../../src/base/runtime/hybrid-clock.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 
 const startUs = 1_800_000_000_000_000;
 /** Steps of a gateway: its clock is set, it observes a stamp, or it writes over one. */

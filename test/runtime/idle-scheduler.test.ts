@@ -1,8 +1,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from '@jest/globals';
-import { silentLog as log } from '../../src/runtime/log.ts';
-import { repeat } from '../../src/runtime/loop.ts';
-import { IdleScheduler, defaultIdleOptions } from '../../src/runtime/idle-scheduler.ts';
+import { silentLog as log } from '../../src/base/runtime/log.ts';
+import { repeat } from '../../src/base/runtime/loop.ts';
+import { IdleScheduler, defaultIdleOptions } from '../../src/base/runtime/idle-scheduler.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 /** Starts loops with these intervals and advances until the scheduler is idle. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import * as prom from 'prom-client';
-import { Counter, Histogram } from '../../src/runtime/instruments.ts';
+import { Counter, Histogram } from '../../src/base/runtime/instruments.ts';
 
 test('text output and cluster aggregation match prom-client', async () => {
   const [ours, theirs] = [new prom.Registry(), new prom.Registry()];

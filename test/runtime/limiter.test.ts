@@ -1,6 +1,6 @@
 import { setImmediate as nextTick } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { forEachLimited, Limiter, QueueFullError } from '../../src/runtime/limiter.ts';
+import { forEachLimited, Limiter, QueueFullError } from '../../src/base/runtime/limiter.ts';
 
 /** Tasks that the test finishes by hand. */
 function manualTasks() {

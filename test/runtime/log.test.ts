@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { createLog } from '../../src/runtime/log.ts';
+import { createLog } from '../../src/base/runtime/log.ts';
 
 function logged(fields: object) {
   let line = '';

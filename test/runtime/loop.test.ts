@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { repeat } from '../../src/runtime/loop.ts';
+import { repeat } from '../../src/base/runtime/loop.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 test('a repeated failure is logged once a minute, and recovery is logged once', async () => {

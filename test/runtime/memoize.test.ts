@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { memoize } from '../../src/runtime/memoize.ts';
+import { memoize } from '../../src/base/runtime/memoize.ts';
 
 test('a result is computed once for an object and a function, and no copy inherits it', () => {
   let calls = 0;

@@ -6,9 +6,9 @@ import {
   sameInEachAttempt,
   unlessLong,
   withPauses,
-} from '../../src/runtime/pauses.ts';
-import { sortInSteps } from '../../src/runtime/steps.ts';
-import { finish } from '../../src/runtime/time-slices.ts';
+} from '../../src/base/runtime/pauses.ts';
+import { sortInSteps } from '../../src/base/runtime/steps.ts';
+import { finish } from '../../src/base/runtime/time-slices.ts';
 
 const [short, long] = [10, 1_000_000];
 

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
-import { errorSourceOf } from '../../src/graphql/error-source.ts';
+import { errorSourceOf } from '../../src/api/graphql/error-source.ts';
 import {
   historyIntervalMs as intervalMs,
   historyLength,
   RequestHistory,
-} from '../../src/runtime/request-history.ts';
+} from '../../src/base/runtime/request-history.ts';
 
 const startMs = 1_000_000 * intervalMs;
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { Slots } from '../../src/runtime/slots.ts';
+import { Slots } from '../../src/base/runtime/slots.ts';
 
 test('Slots behaves like a set', () => {
   fc.assert(

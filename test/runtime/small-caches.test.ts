@@ -3,9 +3,9 @@ import { expect, test } from '@jest/globals';
 
 /** Prints the memory for requests, a share of the heap, the keys that repair holds, and the limits of the caches that some writes and reads have filled. */
 const script = `
-  import { heapLimitBytes, heapShareBytes } from '${new URL('../../src/runtime/heap.ts', import.meta.url).href}';
-  import { byteLimitsFor, memoryPerByte } from '${new URL('../../src/quotas/gateway-budget.ts', import.meta.url).href}';
-  import { maxConcurrentKeys } from '${new URL('../../src/repair/anti-entropy/repair-limits.ts', import.meta.url).href}';
+  import { heapLimitBytes, heapShareBytes } from '${new URL('../../src/base/runtime/heap.ts', import.meta.url).href}';
+  import { byteLimitsFor, memoryPerByte } from '${new URL('../../src/security/quotas/gateway-budget.ts', import.meta.url).href}';
+  import { maxConcurrentKeys } from '${new URL('../../src/replication/repair/anti-entropy/repair-limits.ts', import.meta.url).href}';
   import { LRUCache } from 'lru-cache';
   import { openCache } from '${new URL('../service/cache/support.ts', import.meta.url).href}';
   const [limits, { set }] = [new Set(), LRUCache.prototype];

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { mapInSlices } from '../../src/runtime/time-slices.ts';
+import { mapInSlices } from '../../src/base/runtime/time-slices.ts';
 
 test.each([
   ['cheap items run without a pause', 1, ['abcd'], 'abcd'],

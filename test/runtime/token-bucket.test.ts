@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { TokenBucket } from '../../src/runtime/token-bucket.ts';
+import { TokenBucket } from '../../src/base/runtime/token-bucket.ts';
 
 interface Request {
   readonly afterMs: number;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { Turns } from '../../src/runtime/turns.ts';
+import { Turns } from '../../src/base/runtime/turns.ts';
 
 test('a burst is spread over ticks, in which the flows take turns and each keeps its order', async () => {
   const tasks = [];

@@ -10,7 +10,7 @@ import { until } from '../support/socket.ts';
 import { exampleAfter } from './mounts.ts';
 
 /** These tests run applications in their own processes, which must exit without `process.exit`. */
-const entry = new URL('../../src/server/server.ts', import.meta.url).href;
+const entry = new URL('../../src/app/server/server.ts', import.meta.url).href;
 const timeoutMs = 180_000;
 let directory;
 let temporary;

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
-import { parseConfig } from '../../src/config/config.ts';
-import { placeholderCluster } from '../../src/config/dev-defaults.ts';
-import { splitInput, toEmbeddedConfig } from '../../src/server/settings.ts';
-import { prepareStartup } from '../../src/server/startup.ts';
+import { parseConfig } from '../../src/base/config/config.ts';
+import { placeholderCluster } from '../../src/base/config/dev-defaults.ts';
+import { splitInput, toEmbeddedConfig } from '../../src/app/server/settings.ts';
+import { prepareStartup } from '../../src/app/server/startup.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-server-settings-'));
 afterAll(() => rmSync(directory, { recursive: true }));

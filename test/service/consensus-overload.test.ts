@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { InFlightLimitError } from '../../src/replica/replica.ts';
+import { InFlightLimitError } from '../../src/replication/replica/replica.ts';
 import { Bench, me } from '../support/bench.ts';
 
 test('a write by consensus that the limit on calls holds back is OVERLOADED, not CONTENDED', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { sliceSizeOf } from '../../src/service/cascades/cascade-slice.ts';
+import { sliceSizeOf } from '../../src/data/schemas/cascades/cascade-slice.ts';
 import { Bench, me } from '../support/bench.ts';
 
 test('queries whose pages together exceed the limit on calls in flight take turns', async () => {

@@ -1,6 +1,6 @@
-import { levelStatisticsOf } from '../../src/graphql/resolvers/level-statistics.ts';
-import { maxLevelRows } from '../../src/runtime/level-statistics.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { levelStatisticsOf } from '../../src/api/graphql/resolvers/level-statistics.ts';
+import { maxLevelRows } from '../../src/base/runtime/level-statistics.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { me } from '../support/bench.ts';
 import { RegionBench, roundTripMs } from '../support/region-bench.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { startChange } from '../../src/topology/record.ts';
+import { startChange } from '../../src/data/topology/record.ts';
 import { connect } from '../graphql/models/push/support.ts';
 import { IndexedCluster, refuse } from './indexes/build-support.ts';
 

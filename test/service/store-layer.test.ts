@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { toStore } from '../../src/service/store-layer.ts';
+import { toStore } from '../../src/data/service/store-layer.ts';
 
 const kindsOf = {
   read: ['get', 'getEach', 'getMany', 'snapshot'],

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { parse } from 'graphql';
-import { TimeLimit } from '../../src/access/time-limit.ts';
-import { operationTimeoutMs } from '../../src/graphql/documents/operation-timeout.ts';
-import { requestTimes } from '../../src/service/request/request-plan.ts';
+import { TimeLimit } from '../../src/security/access/time-limit.ts';
+import { operationTimeoutMs } from '../../src/api/graphql/documents/operation-timeout.ts';
+import { requestTimes } from '../../src/data/service/request/request-plan.ts';
 import { me, rejectionOf, threeHolders } from '../support/bench.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 

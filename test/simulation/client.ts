@@ -1,4 +1,4 @@
-import { emptyCell } from '../../src/causality/cell.ts';
+import { emptyCell } from '../../src/replication/causality/cell.ts';
 import type {
   ConsistencyOptions,
   CompareAndSetResult,
@@ -7,10 +7,10 @@ import type {
   PutManyArguments,
   RangeResult,
   Store,
-} from '../../src/service/store.ts';
-import type { LevelName } from '../../src/service/levels.ts';
-import { StoreError, type ErrorCode } from '../../src/errors.ts';
-import type { Random } from '../../src/runtime/random.ts';
+} from '../../src/data/service/store.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
+import { StoreError, type ErrorCode } from '../../src/base/errors.ts';
+import type { Random } from '../../src/base/runtime/random.ts';
 import { valuesIn, type Operation, type Resolved, type Shown } from './history.ts';
 import { GatewayKilled, type Gateway } from './world/gateway.ts';
 import type { World } from './world/world.ts';

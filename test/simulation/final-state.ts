@@ -1,8 +1,8 @@
-import { encodeCell } from '../../src/causality/cell-codec.ts';
-import { visibleVersions } from '../../src/causality/cell.ts';
-import { mergedVersions } from '../../src/merging/merged-cell.ts';
-import type { Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import type { StoredCell } from '../../src/replica/replica.ts';
+import { encodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { visibleVersions } from '../../src/replication/causality/cell.ts';
+import { mergedVersions } from '../../src/replication/merging/merged-cell.ts';
+import type { Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { StoredCell } from '../../src/replication/replica/replica.ts';
 import type { FinalState } from './checkers/siblings.ts';
 import { valuesIn } from './history.ts';
 import type { World } from './world/world.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { Replica } from '../../src/replica/replica.ts';
-import { transactionRules } from '../../src/transactions/rules.ts';
+import type { Replica } from '../../src/replication/replica/replica.ts';
+import { transactionRules } from '../../src/replication/transactions/rules.ts';
 import { withOverrides } from './controls/stores.ts';
 import { defaultSetting } from './scenario.ts';
 import { bankKeyspaces } from './workloads/transactions/bank-client.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { readRecords } from '../../src/cli/backup/backup-file.ts';
-import { verifyRecords } from '../../src/cli/backup/verify.ts';
+import { readRecords } from '../../src/app/cli/backup/backup-file.ts';
+import { verifyRecords } from '../../src/app/cli/backup/verify.ts';
 import { openSite, restore } from '../cli/backup/cluster.ts';
 import { checkRestoredBank } from '../simulation/checkers/transactions/backups.ts';
 import type { Interval } from '../simulation/checkers/transactions/history.ts';

@@ -1,6 +1,6 @@
-import type { Resolution } from '../../src/coordinator/unknown-outcome/resolve.ts';
-import type { Random } from '../../src/runtime/random.ts';
-import type { KeyRef, TransactionWrite, WriteRef } from '../../src/service/store.ts';
+import type { Resolution } from '../../src/replication/coordinator/unknown-outcome/resolve.ts';
+import type { Random } from '../../src/base/runtime/random.ts';
+import type { KeyRef, TransactionWrite, WriteRef } from '../../src/data/service/store.ts';
 import { Failure } from '../simulation/workloads/indexes/driver.ts';
 import {
   nameOf,

@@ -1,4 +1,4 @@
-import { seededRandom, type Random } from '../../src/runtime/random.ts';
+import { seededRandom, type Random } from '../../src/base/runtime/random.ts';
 import { checkBank } from '../simulation/checkers/transactions/bank.ts';
 import { administer } from '../simulation/workloads/indexes/driver.ts';
 import { Bank, bankKeyspaces } from '../simulation/workloads/transactions/bank-client.ts';

@@ -1,4 +1,4 @@
-import { TopologyManager } from '../../src/topology/topology-manager.ts';
+import { TopologyManager } from '../../src/data/topology/topology-manager.ts';
 
 /**
  * Preloaded into gateways by `--control`. Topology changes skip to the NEW stage, so requests reach the new replicas

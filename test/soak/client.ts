@@ -1,5 +1,5 @@
-import type { LevelName } from '../../src/service/levels.ts';
-import { seededRandom, type Random } from '../../src/runtime/random.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
+import { seededRandom, type Random } from '../../src/base/runtime/random.ts';
 import type { History, Operation, Shown } from '../simulation/history.ts';
 import { requestMs, type GatewayProcess } from './gateways.ts';
 import {

@@ -1,4 +1,4 @@
-import type { Random } from '../../src/runtime/random.ts';
+import type { Random } from '../../src/base/runtime/random.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import type { Archive } from './archive.ts';
 import type { BankSoak } from './bank.ts';

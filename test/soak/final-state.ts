@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
-import { decodeCell } from '../../src/causality/cell-codec.ts';
-import { pastOf, visibleVersions, type Cell } from '../../src/causality/cell.ts';
-import { PI } from '../../src/causality/dot.ts';
-import { covers } from '../../src/causality/version-vector.ts';
+import { decodeCell } from '../../src/replication/causality/cell-codec.ts';
+import { pastOf, visibleVersions, type Cell } from '../../src/replication/causality/cell.ts';
+import { PI } from '../../src/replication/causality/dot.ts';
+import { covers } from '../../src/replication/causality/version-vector.ts';
 import type { Operation } from '../simulation/history.ts';
 import type { Offered } from '../simulation/checkers/last-write-wins.ts';
 import type { FinalState } from '../simulation/checkers/siblings.ts';

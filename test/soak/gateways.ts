@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
-import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
+import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
 import { runProgram, type RunningProgram } from '../support/process.ts';
 import { fileURLToPath } from 'node:url';
 import { regionAt, type Layout } from './layout.ts';

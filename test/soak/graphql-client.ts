@@ -1,5 +1,5 @@
 import { Agent, request } from 'node:http';
-import type { LevelName } from '../../src/service/levels.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
 
 /** A GraphQL error, with the code and outcome from its `extensions`. */
 export class RequestRejected extends Error {

@@ -1,4 +1,4 @@
-import type { Random } from '../../src/runtime/random.ts';
+import type { Random } from '../../src/base/runtime/random.ts';
 import type { Document } from '../simulation/checkers/indexes/filter.ts';
 import type { Edit } from '../simulation/checkers/indexes/history.ts';
 import { byKeys, byRange } from '../simulation/workloads/indexes/data.ts';

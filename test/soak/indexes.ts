@@ -1,4 +1,4 @@
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import type { Index } from '../simulation/checkers/indexes/filter.ts';
 import { checkIndexes } from '../simulation/checkers/indexes/indexes.ts';
 import { IndexClient, type Space } from '../simulation/workloads/indexes/client.ts';

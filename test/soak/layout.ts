@@ -1,4 +1,4 @@
-import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
+import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
 
 /** Copies of each key in each region, or in a cluster without regions. */
 export const baseCopies = 3;

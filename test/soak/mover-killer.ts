@@ -20,7 +20,7 @@ interface KillPoint {
   readonly marks: readonly Mark[];
 }
 
-/** Every step of the mover in `src/topology`. */
+/** Every step of the mover in `src/data/topology`. */
 const killPoints: readonly KillPoint[] = [
   { step: 'FILL: fencing the replicas', marks: [closing] },
   { step: 'FILL: copying', marks: [closing, copying] },

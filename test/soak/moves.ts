@@ -1,5 +1,5 @@
-import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
-import type { Random } from '../../src/runtime/random.ts';
+import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
+import type { Random } from '../../src/base/runtime/random.ts';
 import { pause } from './client.ts';
 import type { Fault } from './faults.ts';
 import { operatorKey, type GatewayProcess } from './gateways.ts';

@@ -1,4 +1,4 @@
-import type { LevelName } from '../../src/service/levels.ts';
+import type { LevelName } from '../../src/data/metadata/levels.ts';
 import { checkRegionalQuorums, withoutSecondAttempts } from '../simulation/checkers/regions.ts';
 import { checkSiblings } from '../simulation/checkers/siblings.ts';
 import type { Operation } from '../simulation/history.ts';

@@ -1,4 +1,4 @@
-import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
+import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
 import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 import { crossingMs } from './layout.ts';
 

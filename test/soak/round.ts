@@ -1,5 +1,5 @@
 import { appendFileSync } from 'node:fs';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { History, printHistory, type Operation } from '../simulation/history.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { ApplicationSoak } from './application/application.ts';

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { Archive } from './archive.ts';
 import type { FaultKind } from './fault-kinds.ts';

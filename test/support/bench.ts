@@ -1,15 +1,15 @@
-import { assembleStore, type AssembledStore } from '../../src/assembly/store.ts';
-import type { TopologyOptions } from '../../src/assembly/topology.ts';
-import type { Cell } from '../../src/causality/cell.ts';
-import type { Keyspace, KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import type { Plan, PlacedKey } from '../../src/coordinator/plan.ts';
-import type { ReplicaOutcome } from '../../src/coordinator/receipt.ts';
-import { StoreError } from '../../src/errors.ts';
-import type { HintSettings } from '../../src/repair/hints/hint-settings.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
-import type { ReadCacheOptions } from '../../src/service/cache/read-cache.ts';
+import { assembleStore, type AssembledStore } from '../../src/app/assembly/store.ts';
+import type { TopologyOptions } from '../../src/app/assembly/topology.ts';
+import type { Cell } from '../../src/replication/causality/cell.ts';
+import type { Keyspace, KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import type { Plan, PlacedKey } from '../../src/replication/coordinator/plan.ts';
+import type { ReplicaOutcome } from '../../src/replication/coordinator/receipt.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import type { HintSettings } from '../../src/replication/repair/hints/hint-settings.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
+import type { ReadCacheOptions } from '../../src/data/service/cache/read-cache.ts';
 import { FaultyReplica } from './faulty-replica.ts';
 import { ManualClock } from './manual-clock.ts';
 

@@ -1,8 +1,8 @@
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { runCommand } from '../../src/cli/run.ts';
-import { systemClock, type Clock } from '../../src/runtime/clock.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+import { runCommand } from '../../src/app/cli/run.ts';
+import { systemClock, type Clock } from '../../src/base/runtime/clock.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 import type { Edge } from './edge.ts';
 
 export interface Ran {

@@ -18,13 +18,13 @@ import {
   initialize,
   type FillDirectory,
   type DirectorySpec,
-} from '../../src/local-cluster/replica-directory.ts';
-import { createReplicaSpecs } from '../../src/local-cluster/cluster.ts';
-import { embeddedProvider } from '../../src/local-cluster/embedded-cluster.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+} from '../../src/app/local-cluster/replica-directory.ts';
+import { createReplicaSpecs } from '../../src/app/local-cluster/cluster.ts';
+import { embeddedProvider } from '../../src/app/local-cluster/embedded-cluster.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 import { giveSystemIdentifier } from './system-identifier.ts';
 
 /** The template's password, shared by all copies. */
@@ -56,7 +56,7 @@ export function copiedDatabases(
 function emptyTemplate(wanted: DirectorySpec): Promise<string> {
   const { binaries, user } = wanted;
   const how = readFileSync(
-    new URL('../../src/local-cluster/replica-directory.ts', import.meta.url),
+    new URL('../../src/app/local-cluster/replica-directory.ts', import.meta.url),
   );
   const parts = [how, readFileSync(binaries.initdb), String(user?.uid), password];
   return ensureTemplate(parts, async (place) => {
@@ -72,7 +72,9 @@ async function migratedTemplate(wanted: DirectorySpec): Promise<string> {
   const migrations = new URL('../../migrations/', import.meta.url);
   const files = readdirSync(migrations).toSorted();
   const texts = files.map((name) => readFileSync(new URL(name, migrations)));
-  const how = readFileSync(new URL('../../src/replica/postgres/migrate.ts', import.meta.url));
+  const how = readFileSync(
+    new URL('../../src/replication/replica/postgres/migrate.ts', import.meta.url),
+  );
   const parts = [await emptyTemplate(wanted), how, ...files, ...texts];
   return ensureTemplate(parts, async (dataDirectory) => {
     const around = { clock: systemClock, random: systemRandom, log: silentLog };

@@ -1,8 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
-import { findUnprivilegedUser } from '../../src/local-cluster/unprivileged-user.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
+import { findUnprivilegedUser } from '../../src/app/local-cluster/unprivileged-user.ts';
 import { queryOnce } from './cluster.ts';
 
 const versions = '/usr/lib/postgresql';

@@ -1,14 +1,14 @@
 import type * as Testcontainers from 'testcontainers';
 import type { GenericContainer, StartedTestContainer } from 'testcontainers';
-import { type Clock, systemClock } from '../../src/runtime/clock.ts';
+import { type Clock, systemClock } from '../../src/base/runtime/clock.ts';
 import {
   ClusterError,
   type LocalCluster,
   type LocalReplica,
   type ReplicaProvider,
   type ReplicaSpec,
-} from '../../src/local-cluster/cluster.ts';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
+} from '../../src/app/local-cluster/cluster.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
 
 const image = 'postgres:18';
 const password = 'quorate'; // Used only by short-lived local test containers.

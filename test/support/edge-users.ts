@@ -1,5 +1,5 @@
-import type { Authenticator } from '../../src/tenancy/authenticate.ts';
-import { roles, type Principal } from '../../src/tenancy/principal.ts';
+import type { Authenticator } from '../../src/security/tenancy/authenticate.ts';
+import { roles, type Principal } from '../../src/security/tenancy/principal.ts';
 
 export const bearer = (credential: string) => ({ authorization: `Bearer ${credential}` });
 

@@ -1,14 +1,14 @@
-import { createGatewayServer, type GatewayDeps } from '../../src/gateway/http.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { noTracing } from '../../src/runtime/tracing.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
-import { Admission } from '../../src/quotas/admission.ts';
-import { limitStore } from '../../src/quotas/limited-store.ts';
-import { StorageUsage } from '../../src/quotas/storage-usage.ts';
-import { UsageReport } from '../../src/quotas/usage.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import { createGatewayServer, type GatewayDeps } from '../../src/api/gateway/http.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { noTracing } from '../../src/base/runtime/tracing.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { limitStore } from '../../src/security/quotas/limited-store.ts';
+import { StorageUsage } from '../../src/security/quotas/storage-usage.ts';
+import { UsageReport } from '../../src/security/quotas/usage.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { memoryAudit, memoryTenants, memoryTopology } from './memory-records.ts';
 import { createMemoryStore, type MemoryStore } from './memory-store.ts';
 

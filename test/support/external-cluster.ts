@@ -2,7 +2,7 @@ import {
   ClusterError,
   type LocalCluster,
   type ReplicaProvider,
-} from '../../src/local-cluster/cluster.ts';
+} from '../../src/app/local-cluster/cluster.ts';
 
 /**
  * Returns a provider for existing databases, given one URL per replica.

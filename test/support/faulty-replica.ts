@@ -1,6 +1,6 @@
 import { routeBarrier } from './memory-replica/memory-barriers.ts';
 import { MemoryReplica } from './memory-replica/memory-replica.ts';
-import type { BucketDigest } from '../../src/replica/buckets.ts';
+import type { BucketDigest } from '../../src/replication/replica/buckets.ts';
 import type {
   BucketRequest,
   CollectOptions,
@@ -10,7 +10,7 @@ import type {
   KeyRequest,
   RepairClaim,
   RepairProgress,
-} from '../../src/replica/digest-source.ts';
+} from '../../src/replication/replica/digest-source.ts';
 import {
   ReplicaError,
   type BriefCell,
@@ -25,17 +25,17 @@ import {
   type StoredCell,
   type SwapRequest,
   type SwapResult,
-} from '../../src/replica/replica.ts';
-import type { DeadCell, DeadCellRequest } from '../../src/replica/retirement.ts';
-import type { HistoryRequest, LoggedWrites } from '../../src/replica/write-history.ts';
+} from '../../src/replication/replica/replica.ts';
+import type { DeadCell, DeadCellRequest } from '../../src/replication/replica/retirement.ts';
+import type { HistoryRequest, LoggedWrites } from '../../src/replication/replica/write-history.ts';
 import type {
   Hint,
   HintClaim,
   HintCount,
   HintRemoval,
   NewHint,
-} from '../../src/replica/hint-store.ts';
-import type { IdentityStore, ReplicaIdentity } from '../../src/replica/identity.ts';
+} from '../../src/replication/replica/hint-store.ts';
+import type { IdentityStore, ReplicaIdentity } from '../../src/replication/replica/identity.ts';
 import type { ManualClock } from './manual-clock.ts';
 
 export type CallName =

@@ -1,4 +1,4 @@
-import { PI } from '../../src/causality/dot.ts';
+import { PI } from '../../src/replication/causality/dot.ts';
 
 /** Returns an intent that writes `value`. */
 export function intentFor(transaction, value = '"prepared"') {

@@ -1,11 +1,11 @@
-import { seenNothing } from '../../src/causality/cell.ts';
-import { majorityPlanFor } from '../../src/service/transactions/chosen-cell.ts';
-import { newTransactionId } from '../../src/service/transactions/transaction-id.ts';
-import { createDocumentDraft } from '../../src/service/write/evaluate.ts';
-import { finishIntent, prepareIntent } from '../../src/transactions/operations.ts';
-import { abort, commit } from '../../src/transactions/record.ts';
-import { transactionRules } from '../../src/transactions/rules.ts';
-import { finish as finishSteps } from '../../src/runtime/time-slices.ts';
+import { seenNothing } from '../../src/replication/causality/cell.ts';
+import { majorityPlanFor } from '../../src/data/service/transactions/chosen-cell.ts';
+import { newTransactionId } from '../../src/data/service/transactions/transaction-id.ts';
+import { createDocumentDraft } from '../../src/data/service/write/evaluate.ts';
+import { finishIntent, prepareIntent } from '../../src/replication/transactions/operations.ts';
+import { abort, commit } from '../../src/replication/transactions/record.ts';
+import { transactionRules } from '../../src/replication/transactions/rules.ts';
+import { finish as finishSteps } from '../../src/base/runtime/time-slices.ts';
 
 /** Stand in for the value of a key that the transaction deletes, or only checks. */
 export const deleted = Symbol('deleted');

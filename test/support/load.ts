@@ -1,6 +1,6 @@
 import { expect } from '@jest/globals';
-import type { AssembledStore } from '../../src/assembly/store.ts';
-import { StoreError } from '../../src/errors.ts';
+import type { AssembledStore } from '../../src/app/assembly/store.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { pause } from './store.ts';
 
 /** Each key's last acknowledged value, or null after an acknowledged delete. */

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '../../src/runtime/clock.ts';
+import type { Cancel, Clock } from '../../src/base/runtime/clock.ts';
 
 interface Timer {
   readonly atMs: number;

@@ -1,14 +1,14 @@
-import { AuditLog } from '../../src/audit/audit-log.ts';
-import { createSigner } from '../../src/service/signing/signer.ts';
-import type { EntryLog } from '../../src/service/system/system-log.ts';
-import type { Modified, Records } from '../../src/service/system/system-records.ts';
-import { badInput } from '../../src/errors.ts';
-import type { Services } from '../../src/graphql/request-context.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog, type Log } from '../../src/runtime/log.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
-import type { Store } from '../../src/service/store.ts';
-import { TenantAdministration } from '../../src/tenancy/administration.ts';
+import { AuditLog } from '../../src/security/audit/audit-log.ts';
+import { createSigner } from '../../src/data/service/signing/signer.ts';
+import type { EntryLog } from '../../src/data/metadata/system/system-log.ts';
+import type { Modified, Records } from '../../src/data/metadata/system/system-records.ts';
+import { badInput } from '../../src/base/errors.ts';
+import type { Services } from '../../src/api/graphql/request-context.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog, type Log } from '../../src/base/runtime/log.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
+import type { Store } from '../../src/data/service/store.ts';
+import { TenantAdministration } from '../../src/security/tenancy/administration.ts';
 
 /** In-memory system records, for tests without replicas. */
 export class MemoryRecords<R extends object> implements Records<R> {

@@ -1,15 +1,21 @@
-import { emptyCell, seenNothing, seenOf, write, type Seen } from '../../src/causality/cell.ts';
-import { nextCounter } from '../../src/causality/minting.ts';
+import {
+  emptyCell,
+  seenNothing,
+  seenOf,
+  write,
+  type Seen,
+} from '../../src/replication/causality/cell.ts';
+import { nextCounter } from '../../src/replication/causality/minting.ts';
 import {
   checkCount,
   checkEdits,
   checkPage,
   checkWriteOptions,
-} from '../../src/service/request/validation.ts';
-import { toEntry, isInConflict } from '../../src/service/entry.ts';
-import { keyspaceDefaults, type Keyspace } from '../../src/service/keyspaces/keyspace.ts';
-import { rangeBounds } from '../../src/service/read/range-page.ts';
-import { requestTimes } from '../../src/service/request/request-plan.ts';
+} from '../../src/data/service/request/validation.ts';
+import { toEntry, isInConflict } from '../../src/data/service/entry.ts';
+import { keyspaceDefaults, type Keyspace } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { rangeBounds } from '../../src/data/service/read/range-page.ts';
+import { requestTimes } from '../../src/data/service/request/request-plan.ts';
 import type {
   ConsistencyOptions,
   Caller,
@@ -18,11 +24,11 @@ import type {
   RangeArguments,
   Store,
   WriteOptions,
-} from '../../src/service/store.ts';
-import { badInput, StoreError } from '../../src/errors.ts';
-import type { Cell } from '../../src/causality/cell.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import type { ChangeEvent, Feed } from '../../src/feed/feed.ts';
+} from '../../src/data/service/store.ts';
+import { badInput, StoreError } from '../../src/base/errors.ts';
+import type { Cell } from '../../src/replication/causality/cell.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import type { ChangeEvent, Feed } from '../../src/data/feed/feed.ts';
 import { throughShorthands } from './through-shorthands.ts';
 
 /** A recorded store call, for tests of option precedence and batching. */

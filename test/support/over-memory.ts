@@ -1,9 +1,9 @@
-import { assembleStore, type AssembledStore } from '../../src/assembly/store.ts';
+import { assembleStore, type AssembledStore } from '../../src/app/assembly/store.ts';
 import { MemoryReplica } from './memory-replica/memory-replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 
 /** Opens a real store over three in-memory replicas and the system clock. */
 export function openOverMemory({

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
-import { findUnprivilegedUser } from '../../src/local-cluster/unprivileged-user.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
+import { findUnprivilegedUser } from '../../src/app/local-cluster/unprivileged-user.ts';
 import { queryOnce } from './cluster.ts';
 import { eventually } from './store.ts';
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ConfigInput } from '../../src/config/config.ts';
+import type { ConfigInput } from '../../src/base/config/config.ts';
 import { addresses, type Edge } from './edge.ts';
 import { runProgram, type RunningProgram } from './process.ts';
 import { generousTimeouts } from './timeouts.ts';

@@ -1,6 +1,6 @@
-import { startGateway, type GatewayOptions } from '../../src/assembly/gateway.ts';
-import { checkConfig, type ConfigInput } from '../../src/config/config.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { startGateway, type GatewayOptions } from '../../src/app/assembly/gateway.ts';
+import { checkConfig, type ConfigInput } from '../../src/base/config/config.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { startTestCluster, type TestCluster, type TestClusterOptions } from './cluster.ts';
 import { addresses, type Edge } from './edge.ts';
 import { generousTimeouts } from './timeouts.ts';

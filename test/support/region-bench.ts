@@ -1,10 +1,14 @@
-import { assembleStore, type AssembledStore, type StoreOptions } from '../../src/assembly/store.ts';
-import type { Replica } from '../../src/replica/replica.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
-import type { Keyspace, KeyspaceSettings } from '../../src/service/keyspaces/keyspace.ts';
-import { ReplicaError } from '../../src/replica/replica.ts';
+import {
+  assembleStore,
+  type AssembledStore,
+  type StoreOptions,
+} from '../../src/app/assembly/store.ts';
+import type { Replica } from '../../src/replication/replica/replica.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
+import type { Keyspace, KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
+import { ReplicaError } from '../../src/replication/replica/replica.ts';
 import { me, mintMs, requestMs } from './bench.ts';
 import { FaultyReplica } from './faulty-replica.ts';
 import { ManualClock } from './manual-clock.ts';

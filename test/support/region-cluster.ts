@@ -1,5 +1,5 @@
 import { inflateSync } from 'node:zlib';
-import type { ConfigInput } from '../../src/config/config.ts';
+import type { ConfigInput } from '../../src/base/config/config.ts';
 import { startTestCluster } from './cluster.ts';
 import { Quorate, type ServedGateway } from './quorate.ts';
 import { startTcpProxy, type TcpProxy } from './tcp-proxy.ts';

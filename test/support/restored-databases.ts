@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import pg from 'pg';
-import { startGateway } from '../../src/assembly/gateway.ts';
-import { checkConfig } from '../../src/config/config.ts';
-import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
-import { silentLog } from '../../src/runtime/log.ts';
+import { startGateway } from '../../src/app/assembly/gateway.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
+import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
 import { queryOnce, startTestCluster, type TestCluster } from './cluster.ts';
 import { addresses, send } from './edge.ts';
 import { connectSocket } from './socket.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { LocalCluster, ReplicaSpec } from '../../src/local-cluster/cluster.ts';
+import type { LocalCluster, ReplicaSpec } from '../../src/app/local-cluster/cluster.ts';
 import { queryOnce } from './query-once.ts';
 
 /** Set by jest.environment.js. */

@@ -1,10 +1,10 @@
 import { chownSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/local-cluster/free-port.ts';
-import { findBinaries } from '../../src/local-cluster/postgres-binaries.ts';
-import { Postmaster } from '../../src/local-cluster/postmaster.ts';
-import { ownerOf } from '../../src/local-cluster/unprivileged-user.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
+import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
+import { findBinaries } from '../../src/app/local-cluster/postgres-binaries.ts';
+import { Postmaster } from '../../src/app/local-cluster/postmaster.ts';
+import { ownerOf } from '../../src/app/local-cluster/unprivileged-user.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
 import { queryOnce, type TestCluster } from './cluster.ts';
 
 /** A hot standby of one replica that receives no WAL, so it falls behind. */

@@ -1,14 +1,18 @@
-import type { RepairSettings } from '../../src/assembly/repair.ts';
-import { assembleStore, type AssembledStore, type StoreOptions } from '../../src/assembly/store.ts';
-import type { LocalReplica } from '../../src/local-cluster/cluster.ts';
-import type { HintSettings } from '../../src/repair/hints/hint-settings.ts';
-import { emptyCell } from '../../src/causality/cell.ts';
-import { migrate } from '../../src/replica/postgres/migrate.ts';
-import { PostgresReplica } from '../../src/replica/postgres/postgres-replica.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { silentLog, type Log } from '../../src/runtime/log.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
+import type { RepairSettings } from '../../src/app/assembly/repair.ts';
+import {
+  assembleStore,
+  type AssembledStore,
+  type StoreOptions,
+} from '../../src/app/assembly/store.ts';
+import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
+import type { HintSettings } from '../../src/replication/repair/hints/hint-settings.ts';
+import { emptyCell } from '../../src/replication/causality/cell.ts';
+import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
+import { PostgresReplica } from '../../src/replication/replica/postgres/postgres-replica.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { silentLog, type Log } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
 import { waitTimeoutMs, generousTimeouts } from './timeouts.ts';
 
 /** Opens a gateway's store, without HTTP, over running databases. Several stores may share them. */

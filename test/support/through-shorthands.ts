@@ -1,4 +1,4 @@
-import type { Store } from '../../src/service/store.ts';
+import type { Store } from '../../src/data/service/store.ts';
 
 /**
  * Returns the store with a `Data` that calls its shorthands. Layers call `Data`, so a fake or a control that replaces

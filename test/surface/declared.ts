@@ -4,12 +4,12 @@ import { basename, dirname, resolve } from 'node:path';
 import { parse, print } from 'graphql';
 import ts from 'typescript';
 import { z } from 'zod';
-import { changeFields, planFields } from '../../src/cli/admin/topology-format.ts';
-import { commands } from '../../src/cli/help.ts';
-import { configSchema } from '../../src/config/schema.ts';
-import { errorTable } from '../../src/errors.ts';
-import { GatewayBudget, registerBudgetMetrics } from '../../src/quotas/gateway-budget.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
+import { changeFields, planFields } from '../../src/app/cli/admin/topology-format.ts';
+import { commands } from '../../src/app/cli/help.ts';
+import { configSchema } from '../../src/base/config/schema.ts';
+import { errorTable } from '../../src/base/errors.ts';
+import { GatewayBudget, registerBudgetMetrics } from '../../src/security/quotas/gateway-budget.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');
 
@@ -126,7 +126,7 @@ export const packageExports = (): string[] =>
       const entry = `${name}${subpath.slice(1)}`;
       if (typeof target === 'string') return [entry];
       // The other entry points of both packages are built from the client's sources.
-      const folder = entry === 'quorate/server' ? 'src/server' : 'packages/client/src';
+      const folder = entry === 'quorate/server' ? 'src/app/server' : 'packages/client/src';
       const source = resolve(`${folder}/${basename(target.default, '.js')}.ts`);
       return [entry, ...exportsOf(source).map((exported) => `${entry}: ${exported}`)];
     });

@@ -1,8 +1,8 @@
 /** The API that a schema file generates, at each endpoint. */
 import { parse, print, printSchema, visit, type DocumentNode } from 'graphql';
-import { servedApi } from '../../src/graphql/models/endpoints/served-api.ts';
-import { createModelSchema } from '../../src/graphql/models/model-schema.ts';
-import { typedApi } from '../../src/graphql/models/typed-api.ts';
+import { servedApi } from '../../src/api/graphql/models/endpoints/served-api.ts';
+import { createModelSchema } from '../../src/api/graphql/models/model-schema.ts';
+import { typedApi } from '../../src/api/graphql/models/typed-api.ts';
 import { baseSchema, compile } from '../graphql/models/support.ts';
 
 const printWithoutDescriptions = (document: DocumentNode): string =>

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { checkConfig } from '../../src/config/config.ts';
-import { checkClaims } from '../../src/tenancy/claims.ts';
-import { createTokenVerifier } from '../../src/tenancy/json-web-tokens.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
+import { checkClaims } from '../../src/security/tenancy/claims.ts';
+import { createTokenVerifier } from '../../src/security/tenancy/json-web-tokens.ts';
 import { keyPair, signToken, startProvider } from './mock-provider.ts';
 import { openGateway, openWorld } from './world.ts';
 

@@ -1,7 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { configuredTenants } from '../../src/assembly/bootstrap.ts';
-import { checkConfig } from '../../src/config/config.ts';
-import { createTokenVerifier, warnOfOperatorTokens } from '../../src/tenancy/json-web-tokens.ts';
+import { configuredTenants } from '../../src/app/assembly/bootstrap.ts';
+import { checkConfig } from '../../src/base/config/config.ts';
+import {
+  createTokenVerifier,
+  warnOfOperatorTokens,
+} from '../../src/security/tenancy/json-web-tokens.ts';
 import { capturedLog } from '../support/captured-log.ts';
 import { keyPair, signToken } from './mock-provider.ts';
 import { openGateway, openWorld } from './world.ts';

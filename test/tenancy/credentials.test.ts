@@ -1,12 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../src/errors.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
-import { TenantAdministration } from '../../src/tenancy/administration.ts';
-import { createAuthenticator, type Authenticator } from '../../src/tenancy/authenticate.ts';
-import { canAccessKeyspace } from '../../src/tenancy/keyspace-patterns.ts';
-import { storedNameOf, tenantNameOf } from '../../src/tenancy/principal.ts';
-import type { ApiKeyRecord, TenantRecord } from '../../src/tenancy/tenant-record.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
+import { TenantAdministration } from '../../src/security/tenancy/administration.ts';
+import {
+  createAuthenticator,
+  type Authenticator,
+} from '../../src/security/tenancy/authenticate.ts';
+import { canAccessKeyspace } from '../../src/security/tenancy/keyspace-patterns.ts';
+import { storedNameOf, tenantNameOf } from '../../src/security/tenancy/principal.ts';
+import type { ApiKeyRecord, TenantRecord } from '../../src/security/tenancy/tenant-record.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { MemoryRecords } from '../support/memory-records.ts';
 

@@ -3,10 +3,10 @@ import { type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { exportJWK, SignJWT, type JWK } from 'jose';
-import { checkConfig, ConfigError } from '../../src/config/config.ts';
-import { StoreError } from '../../src/errors.ts';
-import { systemClock } from '../../src/runtime/clock.ts';
-import { createTokenVerifier, looksLikeToken } from '../../src/tenancy/json-web-tokens.ts';
+import { checkConfig, ConfigError } from '../../src/base/config/config.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { systemClock } from '../../src/base/runtime/clock.ts';
+import { createTokenVerifier, looksLikeToken } from '../../src/security/tenancy/json-web-tokens.ts';
 import { createHttpServer } from '../support/http-server.ts';
 
 const issuer = 'https://issuer.example';

@@ -1,8 +1,8 @@
 import { expect } from '@jest/globals';
-import { silentLog } from '../../src/runtime/log.ts';
-import { systemRandom } from '../../src/runtime/random.ts';
-import { TenantAdministration } from '../../src/tenancy/administration.ts';
-import { createAuthenticator } from '../../src/tenancy/authenticate.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { systemRandom } from '../../src/base/runtime/random.ts';
+import { TenantAdministration } from '../../src/security/tenancy/administration.ts';
+import { createAuthenticator } from '../../src/security/tenancy/authenticate.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 import { MemoryRecords } from '../support/memory-records.ts';
 

@@ -53,18 +53,19 @@ export const rules = {
   },
 
   'time, timers and randomness come from runtime': (source) =>
-    ['runtime', ...packages].includes(folderOf(source.path) ?? '')
+    ['base/runtime', ...packages].includes(folderOf(source.path) ?? '')
       ? []
       : [...clockImports(source), ...clockUses(source)],
 
   'pg is only in replica/postgres': (source) =>
-    packagesOutside(source, /^pg(-.*)?$/, ['src/replica/postgres/']),
+    packagesOutside(source, /^pg(-.*)?$/, ['src/replication/replica/postgres/']),
 
   'graphql and ws are only at the edge': (source) =>
     packagesOutside(source, /^(@?graphql.*|ws)$/, [
-      'src/graphql/',
-      'src/gateway/',
-      'src/server/server.ts',
+      'src/api/compiler/',
+      'src/api/graphql/',
+      'src/api/gateway/',
+      'src/app/server/server.ts',
       'packages/client/',
     ]),
 

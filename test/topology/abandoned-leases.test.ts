@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { Gossip } from '../../src/gossip/gossip.ts';
+import { Gossip } from '../../src/replication/gossip/gossip.ts';
 import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { GatewayRegistry } from '../../src/topology/gateway-registry.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import { GatewayRegistry } from '../../src/data/topology/gateway-registry.ts';
 import { Bench } from '../support/bench.ts';
 
 const ids = [1, 2, 3, 4].map((nth) => `replica-${nth}`);

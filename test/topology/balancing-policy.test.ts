@@ -1,15 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { compareKeys } from '../../src/placement/key-order.ts';
-import { ringPositions } from '../../src/placement/range-points.ts';
+import { compareKeys } from '../../src/replication/placement/key-order.ts';
+import { ringPositions } from '../../src/replication/placement/range-points.ts';
 import {
   groupByRange,
   planRangeActions,
   shortestSeparator,
-} from '../../src/topology/load/balancing-policy.ts';
-import { LoadHistory } from '../../src/topology/load/load-history.ts';
-import { LoadMeter } from '../../src/topology/load/load-meter.ts';
-import { PeakLoads } from '../../src/topology/load/peak-loads.ts';
+} from '../../src/data/topology/load/balancing-policy.ts';
+import { LoadHistory } from '../../src/data/topology/load/load-history.ts';
+import { LoadMeter } from '../../src/data/topology/load/load-meter.ts';
+import { PeakLoads } from '../../src/data/topology/load/peak-loads.ts';
 
 const primariesOn = (members, copies) =>
   ringPositions(members, copies).map(({ primaries }) => primaries);

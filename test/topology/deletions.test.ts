@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { startChange, setPaused } from '../../src/topology/record.ts';
+import { startChange, setPaused } from '../../src/data/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => ({ id: `replica-${number}` }));

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { advanceChange, startChange } from '../../src/topology/record.ts';
+import { advanceChange, startChange } from '../../src/data/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const members = (count) =>

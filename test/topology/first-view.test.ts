@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { advanceBallot } from '../../src/causality/ballot.ts';
-import { ballotOf } from '../../src/causality/cell.ts';
-import { policies } from '../../src/service/policies.ts';
-import { planRound } from '../../src/paxos/proposer.ts';
-import { joinInto } from '../../src/repair/join-into.ts';
-import { startChange, setPaused, replaceRanges } from '../../src/topology/record.ts';
+import { advanceBallot } from '../../src/replication/causality/ballot.ts';
+import { ballotOf } from '../../src/replication/causality/cell.ts';
+import { policies } from '../../src/data/metadata/policies.ts';
+import { planRound } from '../../src/replication/paxos/proposer.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
+import { startChange, setPaused, replaceRanges } from '../../src/data/topology/record.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);

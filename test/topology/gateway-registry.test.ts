@@ -1,8 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { Gossip } from '../../src/gossip/gossip.ts';
+import { Gossip } from '../../src/replication/gossip/gossip.ts';
 import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table.ts';
-import { silentLog } from '../../src/runtime/log.ts';
-import { GatewayRegistry, describeMissingReplicas } from '../../src/topology/gateway-registry.ts';
+import { silentLog } from '../../src/base/runtime/log.ts';
+import {
+  GatewayRegistry,
+  describeMissingReplicas,
+} from '../../src/data/topology/gateway-registry.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 test('gateways see the configured replicas of their peers until those stop or go silent', async () => {

@@ -1,11 +1,11 @@
 import { expect, jest, test } from '@jest/globals';
-import { seenNothing } from '../../src/causality/cell.ts';
-import { uncertainName } from '../../src/causality/write-id.ts';
-import { Cluster } from '../../src/service/cluster/cluster.ts';
-import { write } from '../../src/coordinator/write/write.ts';
-import { writeLww } from '../../src/coordinator/write/write-lww.ts';
-import { createTopology } from '../../src/placement/membership.ts';
-import { advanceChange, startChange } from '../../src/topology/record.ts';
+import { seenNothing } from '../../src/replication/causality/cell.ts';
+import { uncertainName } from '../../src/replication/causality/write-id.ts';
+import { Cluster } from '../../src/data/metadata/cluster/cluster.ts';
+import { write } from '../../src/replication/coordinator/write/write.ts';
+import { writeLww } from '../../src/replication/coordinator/write/write-lww.ts';
+import { createTopology } from '../../src/replication/placement/membership.ts';
+import { advanceChange, startChange } from '../../src/data/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);

@@ -1,7 +1,12 @@
 import { expect, test } from '@jest/globals';
-import { changeView } from '../../src/topology/change-view.ts';
-import { progressAfter } from '../../src/topology/move-progress.ts';
-import { advanceChange, startChange, cancelChange, setPaused } from '../../src/topology/record.ts';
+import { changeView } from '../../src/data/topology/change-view.ts';
+import { progressAfter } from '../../src/data/topology/move-progress.ts';
+import {
+  advanceChange,
+  startChange,
+  cancelChange,
+  setPaused,
+} from '../../src/data/topology/record.ts';
 
 const members = (...ids) => ids.map((id) => ({ id }));
 const plan = { plan: '7c1e', to: members('a', 'b', 'c', 'd'), lost: [] };

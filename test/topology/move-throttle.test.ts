@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { MoveThrottle, nextRate } from '../../src/topology/move-throttle.ts';
+import { MoveThrottle, nextRate } from '../../src/data/topology/move-throttle.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 /** Sets up a throttle with adjustable latencies. `rested` returns the delay after 10 ms of work. */

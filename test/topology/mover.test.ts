@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { ReplicaError } from '../../src/replica/replica.ts';
-import { startChange, setPaused } from '../../src/topology/record.ts';
+import { ReplicaError } from '../../src/replication/replica/replica.ts';
+import { startChange, setPaused } from '../../src/data/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);

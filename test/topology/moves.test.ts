@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { startChange } from '../../src/topology/record.ts';
+import { startChange } from '../../src/data/topology/record.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const ids = (count) => Array.from({ length: count }, (_, nth) => ({ id: `replica-${nth + 1}` }));

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { finishRound } from '../../src/coordinator/finish-round.ts';
-import { startChange } from '../../src/topology/record.ts';
+import { finishRound } from '../../src/replication/coordinator/finish-round.ts';
+import { startChange } from '../../src/data/topology/record.ts';
 import { Bench } from '../support/bench.ts';
 
 const idsOf = (...numbers) => numbers.map((number) => `replica-${number}`);

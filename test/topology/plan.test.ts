@@ -1,7 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
-import { createTopology } from '../../src/placement/membership.ts';
-import { lostReplicas, membersAfter, planIdOf, validateRequest } from '../../src/topology/plan.ts';
-import { estimatePlan } from '../../src/topology/plan-estimate.ts';
+import { createTopology } from '../../src/replication/placement/membership.ts';
+import {
+  lostReplicas,
+  membersAfter,
+  planIdOf,
+  validateRequest,
+} from '../../src/data/topology/plan.ts';
+import { estimatePlan } from '../../src/data/topology/plan-estimate.ts';
 
 const members = (...ids) => ids.map((id) => ({ id }));
 const asked = (more) => ({ add: [], remove: [], replace: [], acceptLoss: false, ...more });

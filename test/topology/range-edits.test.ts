@@ -1,10 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { compareKeys } from '../../src/placement/key-order.ts';
-import { partitionByKeys, rangesOfSplitKeys } from '../../src/placement/key-range.ts';
-import { RING_SIZE } from '../../src/placement/token.ts';
-import { affectedKeyspaces, movedKeyRange } from '../../src/topology/change-scope.ts';
-import { mergeAt, moveTo, maxRanges, splitAt, withRanges } from '../../src/topology/range-edits.ts';
+import { compareKeys } from '../../src/replication/placement/key-order.ts';
+import { partitionByKeys, rangesOfSplitKeys } from '../../src/replication/placement/key-range.ts';
+import { RING_SIZE } from '../../src/replication/placement/token.ts';
+import { affectedKeyspaces, movedKeyRange } from '../../src/data/topology/change-scope.ts';
+import {
+  mergeAt,
+  moveTo,
+  maxRanges,
+  splitAt,
+  withRanges,
+} from '../../src/data/topology/range-edits.ts';
 
 const key = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 3 });
 const start = fc

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { startChange } from '../../src/topology/record.ts';
+import { startChange } from '../../src/data/topology/record.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
 const letters = [...'abcdefghijklmnopqrstuvwxyz'];

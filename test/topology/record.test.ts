@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
-import { createPlacement } from '../../src/placement/preference-list.ts';
+import { createPlacement } from '../../src/replication/placement/preference-list.ts';
 import {
   advanceChange,
   startChange,
   cancelChange,
   setPaused,
   topologyOf,
-} from '../../src/topology/record.ts';
+} from '../../src/data/topology/record.ts';
 
 const members = (...ids) => ids.map((id) => ({ id }));
 const record = { epoch: 7, partitions: 16, members: members('a', 'b', 'c') };

@@ -1,6 +1,6 @@
-import { assembleStore } from '../../src/assembly/store.ts';
-import { createMetrics } from '../../src/runtime/metrics.ts';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { assembleStore } from '../../src/app/assembly/store.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import { me, mintMs, requestMs } from '../support/bench.ts';
 import { capturedLog } from '../support/captured-log.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';

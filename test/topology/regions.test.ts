@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { satisfiesGroups } from '../../src/coordinator/region-quorum.ts';
-import { targetFor } from '../../src/service/schemas/model-state.ts';
-import { recoveryAdvice } from '../../src/topology/no-majority.ts';
+import { satisfiesGroups } from '../../src/replication/coordinator/region-quorum.ts';
+import { targetFor } from '../../src/data/schemas/pushes/model-state.ts';
+import { recoveryAdvice } from '../../src/data/topology/no-majority.ts';
 import { compile } from '../graphql/models/support.ts';
 import { me, rejectionOf } from '../support/bench.ts';
 import { keys, openWorld, regionsOf } from './region-world.ts';

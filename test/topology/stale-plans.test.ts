@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { systemPlan } from '../../src/service/system/system-keyspace.ts';
-import { planForKey } from '../../src/coordinator/plan.ts';
-import { advanceChange, startChange, topologyOf } from '../../src/topology/record.ts';
+import { systemPlan } from '../../src/data/metadata/system/system-keyspace.ts';
+import { planForKey } from '../../src/replication/coordinator/plan.ts';
+import { advanceChange, startChange, topologyOf } from '../../src/data/topology/record.ts';
 import { Bench } from '../support/bench.ts';
 
 const replicas = (count) =>

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { openTracing } from '../../src/assembly/tracing.ts';
-import { parseConfig } from '../../src/config/config.ts';
-import { configWarnings } from '../../src/config/warnings.ts';
+import { openTracing } from '../../src/app/assembly/tracing.ts';
+import { parseConfig } from '../../src/base/config/config.ts';
+import { configWarnings } from '../../src/base/config/warnings.ts';
 import { capturedLog } from '../support/captured-log.ts';
 import { eventually } from '../support/store.ts';
 import { createHttpServer } from '../support/http-server.ts';

@@ -4,8 +4,8 @@ import {
   TracerProvider,
 } from '@opentelemetry/sdk-trace';
 import { expect, test } from '@jest/globals';
-import { createTracing } from '../../src/assembly/open-telemetry.ts';
-import { tracedCall } from '../../src/replica/guard/traced-call.ts';
+import { createTracing } from '../../src/app/assembly/open-telemetry.ts';
+import { tracedCall } from '../../src/replication/replica/guard/traced-call.ts';
 import { send, startMemoryEdge } from '../support/edge.ts';
 
 const exporter = new InMemorySpanExporter();

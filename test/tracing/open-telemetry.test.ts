@@ -4,9 +4,9 @@ import {
   TracerProvider,
 } from '@opentelemetry/sdk-trace';
 import { beforeEach, expect, test } from '@jest/globals';
-import { StoreError } from '../../src/errors.ts';
-import { createTracing } from '../../src/assembly/open-telemetry.ts';
-import { noTracing, type Tracing } from '../../src/runtime/tracing.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { createTracing } from '../../src/app/assembly/open-telemetry.ts';
+import { noTracing, type Tracing } from '../../src/base/runtime/tracing.ts';
 
 let exporter: InMemorySpanExporter;
 let tracing: Tracing;

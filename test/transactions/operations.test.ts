@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { decodeCell, encodeCell } from '../../src/causality/cell-codec.ts';
+import { decodeCell, encodeCell } from '../../src/replication/causality/cell-codec.ts';
 import {
   emptyCell,
   hasOvertaken,
@@ -7,13 +7,13 @@ import {
   registerOf,
   seenOf,
   visibleVersions,
-} from '../../src/causality/cell.ts';
-import { deletedAtMs } from '../../src/causality/deleted-at.ts';
-import { planRound } from '../../src/paxos/proposer.ts';
-import { committedView } from '../../src/transactions/committed-view.ts';
-import { finishIntent, prepareIntent } from '../../src/transactions/operations.ts';
-import { isOlder, patienceMs } from '../../src/transactions/patience.ts';
-import { transactionRules } from '../../src/transactions/rules.ts';
+} from '../../src/replication/causality/cell.ts';
+import { deletedAtMs } from '../../src/replication/causality/deleted-at.ts';
+import { planRound } from '../../src/replication/paxos/proposer.ts';
+import { committedView } from '../../src/replication/transactions/committed-view.ts';
+import { finishIntent, prepareIntent } from '../../src/replication/transactions/operations.ts';
+import { isOlder, patienceMs } from '../../src/replication/transactions/patience.ts';
+import { transactionRules } from '../../src/replication/transactions/rules.ts';
 
 const intent = { transaction: 't1', attemptUs: 5e6, gateway: 'a', startedUs: 5e6, deadlineMs: 7e3 };
 const write = (value) => ({

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { seededRandom } from '../../src/runtime/random.ts';
+import { seededRandom } from '../../src/base/runtime/random.ts';
 import {
   abort,
   commit,
@@ -7,7 +7,7 @@ import {
   fence,
   idempotencyWindowMs,
   verdictOf,
-} from '../../src/transactions/record.ts';
+} from '../../src/replication/transactions/record.ts';
 
 const attempts = [1, 2, 2, 3, 4, 5].map((attemptUs, n) => ({ attemptUs, gateway: `g${n}` }));
 const steps = { abort, commit, fence, fail: (record, proposal) => fail(record, proposal, [0]) };

@@ -1,4 +1,4 @@
-import { parseKeepingText } from '../../../src/json/source.ts';
+import { parseKeepingText } from '../../../src/base/json/source.ts';
 
 /**
  * The name that marks user data. Every console operation aliases fields of type JSON to `json` and names variables of

@@ -1,4 +1,4 @@
-import { skewToleranceMs } from '../../../src/runtime/clock-median.ts';
+import { skewToleranceMs } from '../../../src/base/runtime/clock-median.ts';
 import type { ClusterQuery } from '../api/operations.generated.ts';
 import { formatDuration } from '../ui/format.ts';
 

@@ -8,8 +8,8 @@ import { ErrorMessage } from '../ui/error-message.tsx';
 import { ConnectGuide } from './connect-guide.tsx';
 import { Copyable } from './copyable.tsx';
 import type { Model } from './snippets.ts';
-import type { CompiledSchema } from '../../../src/models/model.ts';
-import { withoutAliases } from '../../../src/models/aliases.ts';
+import type { CompiledSchema } from '../../../src/data/models/model.ts';
+import { withoutAliases } from '../../../src/data/models/aliases.ts';
 
 const noVariables = {};
 /** Notices a keyspace that the user creates in a terminal while following the steps. */

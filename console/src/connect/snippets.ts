@@ -1,4 +1,4 @@
-import type { Model as CompiledModel } from '../../../src/models/model.ts';
+import type { Model as CompiledModel } from '../../../src/data/models/model.ts';
 
 export type Model = Pick<CompiledModel, 'name' | 'names' | 'shape'>;
 

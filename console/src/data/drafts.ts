@@ -1,6 +1,11 @@
-import { exactScalarOf, exactScalars } from '../../../src/models/exact-scalars.ts';
-import { printFieldType } from '../../../src/models/field-types.ts';
-import type { ExactScalarName, Field, FieldType, RecordShape } from '../../../src/models/model.ts';
+import { exactScalarOf, exactScalars } from '../../../src/data/models/exact-scalars.ts';
+import { printFieldType } from '../../../src/data/models/field-types.ts';
+import type {
+  ExactScalarName,
+  Field,
+  FieldType,
+  RecordShape,
+} from '../../../src/data/models/model.ts';
 import { parseScalar } from './conditions.ts';
 import { escapeInvisible, invisibleChars } from '../ui/invisible-chars.ts';
 import { isSameJson } from './versions.ts';

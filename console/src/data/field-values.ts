@@ -1,5 +1,5 @@
-import { elementTexts, memberTexts } from '../../../src/json/source.ts';
-import { namesIn } from '../../../src/json/pointer.ts';
+import { elementTexts, memberTexts } from '../../../src/base/json/source.ts';
+import { namesIn } from '../../../src/base/json/pointer.ts';
 
 const maxChars = 120;
 

@@ -1,4 +1,4 @@
-import { memberTexts } from '../../../src/json/source.ts';
+import { memberTexts } from '../../../src/base/json/source.ts';
 import type {
   ConflictPolicy,
   ConsistencyLevel,

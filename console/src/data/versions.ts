@@ -1,4 +1,4 @@
-import { memberTexts, tokensOf } from '../../../src/json/source.ts';
+import { memberTexts, tokensOf } from '../../../src/base/json/source.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
 
 type Versions = Pick<StateFragment, 'siblings'>;

@@ -1,14 +1,14 @@
-import { isDecimal } from '../../../src/json/decimal.ts';
-import { memberSpans, rootSource } from '../../../src/json/source.ts';
-import { isDecimalType } from '../../../src/models/exact-scalars.ts';
-import { namedTypeOf } from '../../../src/models/field-types.ts';
-import type { Field } from '../../../src/models/model.ts';
+import { isDecimal } from '../../../src/base/json/decimal.ts';
+import { memberSpans, rootSource } from '../../../src/base/json/source.ts';
+import { isDecimalType } from '../../../src/data/models/exact-scalars.ts';
+import { namedTypeOf } from '../../../src/data/models/field-types.ts';
+import type { Field } from '../../../src/data/models/model.ts';
 import { fieldValue } from '../data/field-values.ts';
-import { childPath, namesIn } from '../../../src/json/pointer.ts';
+import { childPath, namesIn } from '../../../src/base/json/pointer.ts';
 import { isObject } from '../data/versions.ts';
 import { valueAt } from './rows.ts';
 import type { Source } from './source.ts';
-import { currentName } from '../../../src/models/current-names.ts';
+import { currentName } from '../../../src/data/models/current-names.ts';
 
 export interface Column {
   /** A JSON Pointer. It is empty for the column of values that are not objects. */

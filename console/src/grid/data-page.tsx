@@ -9,9 +9,9 @@ import type { PageProps } from '../shell/page-props.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { KeyspaceGrid } from './keyspace-grid.tsx';
 import { fromSearch } from './query/grid-query.ts';
-import type { CompiledSchema } from '../../../src/models/model.ts';
-import { withoutAliases } from '../../../src/models/aliases.ts';
-import { toLabeledShape } from '../../../src/models/current-names.ts';
+import type { CompiledSchema } from '../../../src/data/models/model.ts';
+import { withoutAliases } from '../../../src/data/models/aliases.ts';
+import { toLabeledShape } from '../../../src/data/models/current-names.ts';
 
 const modelsPollMs = 30_000;
 

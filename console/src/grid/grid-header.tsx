@@ -1,4 +1,4 @@
-import { printFieldType } from '../../../src/models/field-types.ts';
+import { printFieldType } from '../../../src/data/models/field-types.ts';
 import { UserText } from '../ui/user-text.tsx';
 import { readOnlyReason, type Column } from './columns.ts';
 import type { GridQuery } from './query/grid-query.ts';

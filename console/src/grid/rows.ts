@@ -1,6 +1,6 @@
-import { memberAt, rootSource, textOf } from '../../../src/json/source.ts';
+import { memberAt, rootSource, textOf } from '../../../src/base/json/source.ts';
 import type { StateFragment } from '../api/operations.generated.ts';
-import { namesIn } from '../../../src/json/pointer.ts';
+import { namesIn } from '../../../src/base/json/pointer.ts';
 import type { Row } from '../data/paged-list.ts';
 
 /** Counts the concurrent writes to one field that lost in a MERGE keyspace. The key view shows them. */

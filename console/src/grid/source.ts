@@ -1,4 +1,4 @@
-import type { Model } from '../../../src/models/model.ts';
+import type { Model } from '../../../src/data/models/model.ts';
 import type { Index, Keyspace } from '../api/models.ts';
 import type { ConsistencyLevel } from '../api/operations.generated.ts';
 import { levelNames } from '../write/levels.ts';

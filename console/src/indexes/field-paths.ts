@@ -1,4 +1,4 @@
-import { childPath } from '../../../src/json/pointer.ts';
+import { childPath } from '../../../src/base/json/pointer.ts';
 
 /** Stands for the empty JSON Pointer, which selects the whole value. A blank input is more likely a mistake. */
 export const wholeValue = '""';

@@ -9,7 +9,7 @@ import { Receipt } from '../write/receipt.tsx';
 import { useValueEditor } from '../data/editor.ts';
 import { WriteError } from '../data/write-error.tsx';
 import { WriteForm } from '../write/write-form.tsx';
-import { formatJson } from '../../../src/json/format.ts';
+import { formatJson } from '../../../src/base/json/format.ts';
 import { mergeJson } from './merge-json.ts';
 import { Value } from './value.tsx';
 import { Versions } from './versions.tsx';

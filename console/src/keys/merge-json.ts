@@ -1,5 +1,5 @@
-import { elementTexts, memberTexts } from '../../../src/json/source.ts';
-import { objectText } from '../../../src/json/tree.ts';
+import { elementTexts, memberTexts } from '../../../src/base/json/source.ts';
+import { objectText } from '../../../src/base/json/tree.ts';
 
 /**
  * Merges one or more concurrent JSON values, given newest first. The result has the members and elements of all values, and the

@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import { formatBytes } from '../ui/format.ts';
 import { escapeInvisible } from '../ui/invisible-chars.ts';
-import { formatJson } from '../../../src/json/format.ts';
+import { formatJson } from '../../../src/base/json/format.ts';
 
 /** Longer values are truncated for rendering speed. Expanding one shows it without highlighting. */
 const maxHighlightedChars = 20_000;

@@ -1,4 +1,4 @@
-import type { Model } from '../../../src/models/model.ts';
+import type { Model } from '../../../src/data/models/model.ts';
 import {
   ModelListDocument,
   PushedSchemaDocument,
@@ -14,7 +14,7 @@ import { noSchema } from './push-schema.ts';
 import { SchemaEditor } from './schema-editor.tsx';
 import { printType } from './schema-text.ts';
 import { WritePlans } from './write-plans.tsx';
-import { withoutAliases } from '../../../src/models/aliases.ts';
+import { withoutAliases } from '../../../src/data/models/aliases.ts';
 
 type ListedModel = Omit<Model, 'rules'> & { readonly declaredAs?: string };
 

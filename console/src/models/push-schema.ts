@@ -1,6 +1,6 @@
-import { isEmptySchema } from '../../../src/models/empty-schema.ts';
-import type { SchemaProblem } from '../../../src/models/model.ts';
-import type { WriteLines } from '../../../src/models/write-summary.ts';
+import { isEmptySchema } from '../../../src/data/models/empty-schema.ts';
+import type { SchemaProblem } from '../../../src/data/models/model.ts';
+import type { WriteLines } from '../../../src/data/models/write-summary.ts';
 import { isUncertain, RequestError, type Send } from '../api/client.ts';
 import {
   PushedSchemaDocument,

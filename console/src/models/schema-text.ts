@@ -1,4 +1,4 @@
-import type { FieldType } from '../../../src/models/model.ts';
+import type { FieldType } from '../../../src/data/models/model.ts';
 
 /** Converts a line and column, which both count from 1, to an offset within that line. */
 export function offsetOf(text: string, at: { readonly line: number; readonly column: number }) {

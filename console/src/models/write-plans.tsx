@@ -1,4 +1,4 @@
-import { summarizeWrites, type WriteLines } from '../../../src/models/write-summary.ts';
+import { summarizeWrites, type WriteLines } from '../../../src/data/models/write-summary.ts';
 
 /** Shows at which levels users can write each model. */
 export function WritePlans({

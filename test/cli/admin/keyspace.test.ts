@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { UsageError } from '../../../src/cli/args.ts';
-import { commands } from '../../../src/cli/help.ts';
-import { keyspaceSchema } from '../../../src/config/keyspaces.ts';
+import { UsageError } from '../../../src/app/cli/args.ts';
+import { commands } from '../../../src/app/cli/help.ts';
+import { keyspaceSchema } from '../../../src/base/config/keyspaces.ts';
 import { runAt } from '../../support/command.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../../support/edge.ts';
 

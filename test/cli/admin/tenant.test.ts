@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { UsageError } from '../../../src/cli/args.ts';
-import { providerSchema } from '../../../src/cli/admin/identity-providers.ts';
-import { commandHelp, commands } from '../../../src/cli/help.ts';
+import { UsageError } from '../../../src/app/cli/args.ts';
+import { providerSchema } from '../../../src/app/cli/admin/identity-providers.ts';
+import { commandHelp, commands } from '../../../src/app/cli/help.ts';
 import { runAt } from '../../support/command.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../../support/edge.ts';
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { UsageError } from '../../../src/cli/args.ts';
-import { queryGateway } from '../../../src/cli/client/graphql-client.ts';
-import { commandHelp, commands } from '../../../src/cli/help.ts';
-import { StoreError } from '../../../src/errors.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { UsageError } from '../../../src/app/cli/args.ts';
+import { queryGateway } from '../../../src/app/cli/client/graphql-client.ts';
+import { commandHelp, commands } from '../../../src/app/cli/help.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 

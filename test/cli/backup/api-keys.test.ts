@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { readRecords } from '../../../src/cli/backup/backup-file.ts';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
-import { featureLevels } from '../../../src/replica/gateway-level.ts';
+import { readRecords } from '../../../src/app/cli/backup/backup-file.ts';
+import { writeBackup } from '../../../src/app/cli/backup/backup.ts';
+import { featureLevels } from '../../../src/replication/replica/gateway-level.ts';
 import { openSite, recorder, restore } from './cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-key-backup-'));

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { openRecords } from '../../../src/assembly/tenancy.ts';
-import { backupRecords } from '../../../src/cli/backup/backup.ts';
-import { restoreRecords } from '../../../src/cli/backup/restore.ts';
-import { boards, withCascades } from '../../service/cascades/support.ts';
+import { openRecords } from '../../../src/app/assembly/tenancy.ts';
+import { backupRecords } from '../../../src/app/cli/backup/backup.ts';
+import { restoreRecords } from '../../../src/app/cli/backup/restore.ts';
+import { boards, withCascades } from '../../schemas/cascades/support.ts';
 
 function deploymentOf({ assembled }) {
   const { tenantRecords, apiKeyRecords, issuerRecords } = openRecords(assembled, 30);

@@ -1,15 +1,15 @@
 import { PassThrough, Readable } from 'node:stream';
-import { assembleStore } from '../../../src/assembly/store.ts';
-import { openRecords } from '../../../src/assembly/tenancy.ts';
-import { openBackup } from '../../../src/cli/backup/backup-source.ts';
-import { restoreBackup } from '../../../src/cli/backup/restore.ts';
+import { assembleStore } from '../../../src/app/assembly/store.ts';
+import { openRecords } from '../../../src/app/assembly/tenancy.ts';
+import { openBackup } from '../../../src/app/cli/backup/backup-source.ts';
+import { restoreBackup } from '../../../src/app/cli/backup/restore.ts';
 import { routeBarrier } from '../../support/memory-replica/memory-barriers.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
-import { ReplicaError } from '../../../src/replica/replica.ts';
-import { systemClock as clock } from '../../../src/runtime/clock.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import { systemRandom as random } from '../../../src/runtime/random.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
+import { systemClock as clock } from '../../../src/base/runtime/clock.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
+import { createMetrics } from '../../../src/base/runtime/metrics.ts';
+import { systemRandom as random } from '../../../src/base/runtime/random.ts';
 
 const shop = { tenant: 'shop' };
 

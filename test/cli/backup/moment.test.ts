@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from '@jest/globals';
-import { writeRecords } from '../../../src/cli/backup/backup-file.ts';
-import { backupRecords, writeBackup } from '../../../src/cli/backup/backup.ts';
-import { UniqueChecker } from '../../../src/cli/backup/unique-checker.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { writeRecords } from '../../../src/app/cli/backup/backup-file.ts';
+import { backupRecords, writeBackup } from '../../../src/app/cli/backup/backup.ts';
+import { UniqueChecker } from '../../../src/app/cli/backup/unique-checker.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { temporaryFiles } from '../rules/files.ts';
 import { memoryReplicas, openSite, recorder, restore } from './cluster.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test } from '@jest/globals';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
+import { writeBackup } from '../../../src/app/cli/backup/backup.ts';
 import { fixtureFile } from '../../support/restored-databases.ts';
 import { temporaryFiles } from '../rules/files.ts';
 import { openSite, recorder, restore } from './cluster.ts';

@@ -2,9 +2,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
-import { keyspaceCacheMs } from '../../../src/service/keyspaces/directory.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { writeBackup } from '../../../src/app/cli/backup/backup.ts';
+import { keyspaceCacheMs } from '../../../src/data/metadata/keyspaces/directory.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { memoryReplicas, openSite, recorder, restore } from './cluster.ts';
 

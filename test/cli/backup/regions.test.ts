@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
-import { computeCoverage } from '../../../src/service/cuts/coverage.ts';
-import { systemClock as clock } from '../../../src/runtime/clock.ts';
+import { writeBackup } from '../../../src/app/cli/backup/backup.ts';
+import { computeCoverage } from '../../../src/data/cuts/coverage.ts';
+import { systemClock as clock } from '../../../src/base/runtime/clock.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import { openSite, recorder, restore } from './cluster.ts';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { withLiveNames, writeBackup } from '../../../src/cli/backup/backup.ts';
+import { withLiveNames, writeBackup } from '../../../src/app/cli/backup/backup.ts';
 import { connect } from '../../graphql/models/push/support.ts';
 import { temporaryFiles } from '../rules/files.ts';
 import { openSite, recorder, restore } from './cluster.ts';

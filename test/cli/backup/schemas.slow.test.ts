@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
+import { writeBackup } from '../../../src/app/cli/backup/backup.ts';
 import { connect } from '../../graphql/models/push/support.ts';
 import { temporaryFiles } from '../rules/files.ts';
 import { openSite, recorder, restore } from './cluster.ts';

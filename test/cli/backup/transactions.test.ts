@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { openRecords } from '../../../src/assembly/tenancy.ts';
-import { encodeCell } from '../../../src/causality/cell-codec.ts';
-import { ballotOf } from '../../../src/causality/cell.ts';
-import { backupRecords } from '../../../src/cli/backup/backup.ts';
-import { restoreRecords } from '../../../src/cli/backup/restore.ts';
-import { StoreError } from '../../../src/errors.ts';
+import { openRecords } from '../../../src/app/assembly/tenancy.ts';
+import { encodeCell } from '../../../src/replication/causality/cell-codec.ts';
+import { ballotOf } from '../../../src/replication/causality/cell.ts';
+import { backupRecords } from '../../../src/app/cli/backup/backup.ts';
+import { restoreRecords } from '../../../src/app/cli/backup/restore.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { unsweptBank } from '../../service/transactions/storage-support.ts';
 import { at, equals, put, stall, valueOf } from '../../service/transactions/support.ts';
 import { Bench, me } from '../../support/bench.ts';

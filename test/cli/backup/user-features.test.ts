@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { writeRecords } from '../../../src/cli/backup/backup-file.ts';
-import { writeBackup } from '../../../src/cli/backup/backup.ts';
-import { verifyCommand } from '../../../src/cli/backup/verify.ts';
-import { featureLevels } from '../../../src/replica/gateway-level.ts';
-import { ProviderRegistry } from '../../../src/tenancy/providers/registry.ts';
-import { TenantDirectory } from '../../../src/tenancy/tenant-directory.ts';
+import { writeRecords } from '../../../src/app/cli/backup/backup-file.ts';
+import { writeBackup } from '../../../src/app/cli/backup/backup.ts';
+import { verifyCommand } from '../../../src/app/cli/backup/verify.ts';
+import { featureLevels } from '../../../src/replication/replica/gateway-level.ts';
+import { ProviderRegistry } from '../../../src/security/tenancy/providers/registry.ts';
+import { TenantDirectory } from '../../../src/security/tenancy/tenant-directory.ts';
 import { openSite, recorder, restore } from './cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-user-backup-'));

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { parseEvents } from '../../../src/cli/data/event-stream.ts';
-import { StoreError } from '../../../src/errors.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { parseEvents } from '../../../src/app/cli/data/event-stream.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { startMemoryEdge, type MemoryEdge } from '../../support/edge.ts';
 import { runAt } from '../../support/command.ts';
 

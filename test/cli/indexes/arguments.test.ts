@@ -1,15 +1,19 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { UsageError, parseCommandLine } from '../../../src/cli/args.ts';
-import { RejectedError, newField, withNewFields } from '../../../src/cli/client/graphql-client.ts';
-import { parseConditions } from '../../../src/cli/data/conditions.ts';
-import { commands } from '../../../src/cli/help.ts';
-import { checkDefinition } from '../../../src/cli/indexes/fields.ts';
-import { formatFields, formatIndexes, skipReasons } from '../../../src/cli/indexes/format.ts';
-import { createProgressLine } from '../../../src/cli/output/progress.ts';
-import { stringifyResult } from '../../../src/json/raw.ts';
-import { skipReasons as allReasons } from '../../../src/indexing/encoding.ts';
+import { UsageError, parseCommandLine } from '../../../src/app/cli/args.ts';
+import {
+  RejectedError,
+  newField,
+  withNewFields,
+} from '../../../src/app/cli/client/graphql-client.ts';
+import { parseConditions } from '../../../src/app/cli/data/conditions.ts';
+import { commands } from '../../../src/app/cli/help.ts';
+import { checkDefinition } from '../../../src/app/cli/indexes/fields.ts';
+import { formatFields, formatIndexes, skipReasons } from '../../../src/app/cli/indexes/format.ts';
+import { createProgressLine } from '../../../src/app/cli/output/progress.ts';
+import { stringifyResult } from '../../../src/base/json/raw.ts';
+import { skipReasons as allReasons } from '../../../src/replication/indexing/encoding.ts';
 import { temporaryFiles } from '../rules/files.ts';
 
 describe('the conditions of find', () => {

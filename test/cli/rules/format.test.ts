@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { parseClaims } from '../../../src/cli/rules/claims.ts';
-import { formatRules } from '../../../src/cli/rules/format.ts';
-import { parseRuleList } from '../../../src/cli/rules/rules-file.ts';
-import { YamlFile } from '../../../src/cli/yaml-file.ts';
-import { printable } from '../../../src/cli/output/printable.ts';
+import { parseClaims } from '../../../src/app/cli/rules/claims.ts';
+import { formatRules } from '../../../src/app/cli/rules/format.ts';
+import { parseRuleList } from '../../../src/app/cli/rules/rules-file.ts';
+import { YamlFile } from '../../../src/app/cli/yaml-file.ts';
+import { printable } from '../../../src/app/cli/output/printable.ts';
 
 test('"rules set" reads back exactly what "rules get" prints, which is safe for a terminal', () => {
   const unit = fc.constantFrom(...'a1 !{*:#\'"\\\n\t\u001b\u00a0\u202e\ufffd', '😀');

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { findLikelyMistakes } from '../../../src/cli/rules/warnings.ts';
+import { findLikelyMistakes } from '../../../src/app/cli/rules/warnings.ts';
 
 test.each([
   ['u/{id}', "exists('members', id)", []],

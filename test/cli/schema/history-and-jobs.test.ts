@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { assembleSchemas } from '../../../src/assembly/schemas.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { assembleSchemas } from '../../../src/app/assembly/schemas.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 import { openSite } from '../backup/cluster.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { assembleSchemas } from '../../../src/assembly/schemas.ts';
+import { assembleSchemas } from '../../../src/app/assembly/schemas.ts';
 import { runAt } from '../../support/command.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 import { openSite } from '../backup/cluster.ts';

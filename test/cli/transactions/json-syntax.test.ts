@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { findSyntaxProblem } from '../../../src/cli/transactions/json-syntax.ts';
+import { findSyntaxProblem } from '../../../src/app/cli/transactions/json-syntax.ts';
 
 function isJson(text) {
   try {

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
-import { withCascadeStarts } from '../../../src/service/cascades/link.ts';
-import { targetFor } from '../../../src/service/schemas/model-state.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
+import { withCascadeStarts } from '../../../src/data/metadata/keyspaces/link.ts';
+import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
 import { fakeSchemas, pushedSchema } from '../../gateway/models/models-edge.ts';
 import { servicesOf } from '../../graphql/models/support.ts';
 import { runAt } from '../../support/command.ts';

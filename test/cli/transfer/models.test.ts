@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { targetFor } from '../../../src/service/schemas/model-state.ts';
+import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
 import { fakeSchemas, pushedSchema } from '../../gateway/models/models-edge.ts';
 import { servicesOf } from '../../graphql/models/support.ts';
 import { runAt } from '../../support/command.ts';

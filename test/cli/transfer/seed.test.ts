@@ -1,9 +1,9 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { prepareSeed } from '../../../src/cli/transfer/seed/seed.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
-import { systemRandom } from '../../../src/runtime/random.ts';
+import { prepareSeed } from '../../../src/app/cli/transfer/seed/seed.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
+import { systemRandom } from '../../../src/base/runtime/random.ts';
 import { runAt } from '../../support/command.ts';
 import { send } from '../../support/edge.ts';
 import { startRealEdge } from '../../support/real-edge.ts';

@@ -6,12 +6,12 @@ import {
   csvColumnsFormat,
   exactColumnsFormat,
   jsonColumnsFormat,
-} from '../../../src/cli/transfer/export/columns.ts';
-import { csvFormat, jsonFormat } from '../../../src/cli/transfer/export/formats.ts';
-import { DuplicateFinder } from '../../../src/cli/transfer/import/duplicates.ts';
-import { Spool } from '../../../src/cli/transfer/import/spool.ts';
-import { createRowReader } from '../../../src/cli/transfer/row-reader.ts';
-import { RawJson } from '../../../src/json/raw.ts';
+} from '../../../src/app/cli/transfer/export/columns.ts';
+import { csvFormat, jsonFormat } from '../../../src/app/cli/transfer/export/formats.ts';
+import { DuplicateFinder } from '../../../src/app/cli/transfer/import/duplicates.ts';
+import { Spool } from '../../../src/app/cli/transfer/import/spool.ts';
+import { createRowReader } from '../../../src/app/cli/transfer/row-reader.ts';
+import { RawJson } from '../../../src/base/json/raw.ts';
 import { pushedSchema } from '../../gateway/models/models-edge.ts';
 import { runSeed } from '../../support/seed.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import { until, useGateways } from './support.ts';
 
 const world = useGateways();

@@ -4,7 +4,7 @@ import {
   decimalKey,
   normalizeDecimal,
 } from '../../../packages/client/src/models/schema/decimal.ts';
-import { compareDecimals, parseDecimal } from '../../../src/json/decimal.ts';
+import { compareDecimals, parseDecimal } from '../../../src/base/json/decimal.ts';
 import { createTypedWorld, idsOf, mutations, sdl } from '../typed-world.ts';
 import { pass } from '../world.ts';
 

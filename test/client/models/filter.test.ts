@@ -5,7 +5,7 @@ import {
   compileOrder,
   folded,
 } from '../../../packages/client/src/models/schema/filter.ts';
-import { foldCase } from '../../../src/indexing/fold-case.ts';
+import { foldCase } from '../../../src/replication/indexing/fold-case.ts';
 import { createWorld, finish } from '../world.ts';
 
 const fixture = (name) => JSON.parse(readFileSync(`test/fixtures/${name}.json`, 'utf8'));

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { transaction } from '../../../packages/client/src/quorate-link.ts';
 import { useCounter } from '../../../packages/client/src/react.ts';
-import { OperationWindow } from '../../../src/quotas/operation-window.ts';
-import { Holds } from '../../../src/service/transactions/holds.ts';
+import { OperationWindow } from '../../../src/security/quotas/operation-window.ts';
+import { Holds } from '../../../src/data/service/transactions/holds.ts';
 import { finish, pass } from '../world.ts';
 import { keyOf, transfer, useBank } from './support.ts';
 

@@ -6,7 +6,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parse as parseYaml } from 'yaml';
-import { toExtensions } from '../../../src/assembly/extensions.ts';
+import { toExtensions } from '../../../src/app/assembly/extensions.ts';
 import { compileCache } from '../../support/jest/compile-cache.js';
 import { type Example, matchOutput } from './parse.ts';
 

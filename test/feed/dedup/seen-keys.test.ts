@@ -1,7 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
-import { emptyCell, join, seenNothing, type Cell } from '../../../src/causality/cell.ts';
-import { lastWriteWins, createLwwCell } from '../../../src/causality/convergence.ts';
-import { SeenKeys } from '../../../src/feed/dedup/seen-keys.ts';
+import {
+  emptyCell,
+  join,
+  seenNothing,
+  type Cell,
+} from '../../../src/replication/causality/cell.ts';
+import { lastWriteWins, createLwwCell } from '../../../src/replication/causality/convergence.ts';
+import { SeenKeys } from '../../../src/data/feed/dedup/seen-keys.ts';
 import { chain, valuesOf, written } from '../support.ts';
 
 const options = {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { subscribeFiltered } from '../../../src/feed/filtered/filtered-subscription.ts';
-import { EventQueue } from '../../../src/feed/subscription/event-queue.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { subscribeFiltered } from '../../../src/data/feed/filtered/filtered-subscription.ts';
+import { EventQueue } from '../../../src/data/feed/subscription/event-queue.ts';
 import { simulated } from '../simulated.ts';
 
 const entry = (key, value) => ({ key, live: [{ value }] });

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { collectPastVersions } from '../../../src/feed/history/past-versions.ts';
+import { collectPastVersions } from '../../../src/data/feed/history/past-versions.ts';
 
 /** Builds a cell from the actor and write time of each version. */
 const state = (...names: readonly [actor: string, writtenAtUs: number][]) => ({

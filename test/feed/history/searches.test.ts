@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { keyspaceDefaults } from '../../../src/service/keyspaces/keyspace.ts';
-import { createSigner } from '../../../src/service/signing/signer.ts';
-import { createFeed } from '../../../src/feed/feed.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import { systemRandom } from '../../../src/runtime/random.ts';
+import { keyspaceDefaults } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
+import { createFeed } from '../../../src/data/feed/feed.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
+import { createMetrics } from '../../../src/base/runtime/metrics.ts';
+import { systemRandom } from '../../../src/base/runtime/random.ts';
 
 /** Starts `count` history queries against a replica that never responds. */
 async function startSearches(count: number) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { CausalOrder, type LogItem } from '../../../src/feed/hub/causal-order.ts';
-import type { Cell } from '../../../src/causality/cell.ts';
+import { CausalOrder, type LogItem } from '../../../src/data/feed/hub/causal-order.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
 import { chain, changeOf, valuesOf } from '../support.ts';
 
 const [v1, v2] = chain('a', ['v1', 'v2']) as [Cell, Cell];

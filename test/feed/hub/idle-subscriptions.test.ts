@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
-import { Hub } from '../../../src/feed/hub/hub.ts';
-import { RecentChangesBatcher } from '../../../src/feed/hub/recent-changes-batcher.ts';
-import type { Subscriber } from '../../../src/feed/hub/subscriber.ts';
+import { Hub } from '../../../src/data/feed/hub/hub.ts';
+import { RecentChangesBatcher } from '../../../src/data/feed/hub/recent-changes-batcher.ts';
+import type { Subscriber } from '../../../src/data/feed/hub/subscriber.ts';
 import type {
   Change,
   ChangeSession,
   ChangeSource,
   RecentQuery,
-} from '../../../src/replica/change-source.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { systemRandom } from '../../../src/runtime/random.ts';
+} from '../../../src/replication/replica/change-source.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
+import { systemRandom } from '../../../src/base/runtime/random.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { chain, changeOf } from '../support.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { Hub } from '../../../src/feed/hub/hub.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { Hub } from '../../../src/data/feed/hub/hub.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import { drained, ManualClock } from '../../support/manual-clock.ts';
 
 /** Attaches a subscriber to a hub whose only replica is silent until `respond` is called. */

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { emptyCell } from '../../../src/causality/cell.ts';
-import { QueryRouter } from '../../../src/feed/hub/query-router.ts';
-import { select } from '../../../src/indexing/selection.ts';
+import { emptyCell } from '../../../src/replication/causality/cell.ts';
+import { QueryRouter } from '../../../src/data/feed/hub/query-router.ts';
+import { select } from '../../../src/replication/indexing/selection.ts';
 import { changeOf, written } from '../support.ts';
 
 const index = { id: 'i1', name: 'byValue', fields: [''] };

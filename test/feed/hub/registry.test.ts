@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { SubscriberRegistry } from '../../../src/feed/hub/registry.ts';
-import { matchesKey, parseSelector } from '../../../src/feed/selector.ts';
-import { compareKeys } from '../../../src/placement/key-order.ts';
+import { SubscriberRegistry } from '../../../src/data/feed/hub/registry.ts';
+import { matchesKey, parseSelector } from '../../../src/data/feed/selector.ts';
+import { compareKeys } from '../../../src/replication/placement/key-order.ts';
 
 const keyspace = { tenant: 't', storageName: 'k' };
 const keyspaces = [keyspace, { ...keyspace, storageName: 'other' }, { ...keyspace, tenant: 'u' }];

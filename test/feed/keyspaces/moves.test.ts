@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { keyspaceDefaults } from '../../../src/service/keyspaces/keyspace.ts';
-import { isKeyMoving, MoveHistory } from '../../../src/feed/keyspaces/moves.ts';
-import { gapReasons } from '../../../src/feed/resume/replica-progress.ts';
-import { createTopology } from '../../../src/placement/membership.ts';
-import { startChange } from '../../../src/topology/record.ts';
+import { keyspaceDefaults } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import { isKeyMoving, MoveHistory } from '../../../src/data/feed/keyspaces/moves.ts';
+import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
+import { createTopology } from '../../../src/replication/placement/membership.ts';
+import { startChange } from '../../../src/data/topology/record.ts';
 import { follow, put, simulated } from '../simulated.ts';
 
 const gap = `gap: ${gapReasons['moved']}`;

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { filterConflicts } from '../../../src/feed/conflicts.ts';
-import { gapReasons } from '../../../src/feed/resume/replica-progress.ts';
+import { filterConflicts } from '../../../src/data/feed/conflicts.ts';
+import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
 import { caller, follow, put, simulated } from '../simulated.ts';
 
 const gap = `gap: ${gapReasons['replaced']}`;

@@ -1,8 +1,8 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { emptyCell } from '../../../src/causality/cell.ts';
-import { StoreError } from '../../../src/errors.ts';
-import { QueryRouter } from '../../../src/feed/hub/query-router.ts';
-import { select } from '../../../src/indexing/selection.ts';
+import { emptyCell } from '../../../src/replication/causality/cell.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { QueryRouter } from '../../../src/data/feed/hub/query-router.ts';
+import { select } from '../../../src/replication/indexing/selection.ts';
 import { caller } from '../simulated.ts';
 import { byOwner, ofAda, put, watch, withIndex } from './support.ts';
 

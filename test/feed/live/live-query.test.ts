@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { LiveQuery } from '../../../src/feed/live/live-query.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { LiveQuery } from '../../../src/data/feed/live/live-query.ts';
 import { caller } from '../simulated.ts';
 import {
   byOwner,

@@ -1,4 +1,4 @@
-import { StoreError } from '../../../src/errors.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { defaultSetting } from '../../simulation/scenario.ts';
 import { AntiEntropy } from '../../simulation/world/anti-entropy.ts';
 import { Moves } from '../../simulation/world/moves.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import { createSigner } from '../../../src/service/signing/signer.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
 import {
   decodeFeedCursor,
   encodeFeedCursor,
   type FeedCursor,
   type ResumePoint,
-} from '../../../src/feed/resume/feed-cursor.ts';
+} from '../../../src/data/feed/resume/feed-cursor.ts';
 
 const incarnation = '0b9f3a52-5f0e-4c1e-9d6f-1f2e3d4c5b6a';
 

@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals';
-import { keyspaceDefaults } from '../../../src/service/keyspaces/keyspace.ts';
-import { createSigner } from '../../../src/service/signing/signer.ts';
-import { createFeed, type Feed } from '../../../src/feed/feed.ts';
-import type { ChangeSource } from '../../../src/replica/change-source.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import { systemRandom } from '../../../src/runtime/random.ts';
+import { keyspaceDefaults } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
+import { createFeed, type Feed } from '../../../src/data/feed/feed.ts';
+import type { ChangeSource } from '../../../src/replication/replica/change-source.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
+import { createMetrics } from '../../../src/base/runtime/metrics.ts';
+import { systemRandom } from '../../../src/base/runtime/random.ts';
 
 function quietLog(id: string): ChangeSource {
   const position = { incarnation: '00000000-0000-0000-0000-000000000000', seen: '5:5:' };

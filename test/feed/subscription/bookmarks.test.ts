@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { BookmarkScheduler } from '../../../src/feed/subscription/bookmarks.ts';
+import { BookmarkScheduler } from '../../../src/data/feed/subscription/bookmarks.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 test('10,000 subscriptions share one timer, and each bookmark is sent after one period', () => {

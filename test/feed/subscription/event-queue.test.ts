@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { EventQueue } from '../../../src/feed/subscription/event-queue.ts';
+import { EventQueue } from '../../../src/data/feed/subscription/event-queue.ts';
 
 const limits = { maxLength: 3, maxSize: 100 };
 const item = (value: string, size = 1) => ({ create: () => value, size });

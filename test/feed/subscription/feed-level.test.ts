@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { feedLevelOf } from '../../../src/feed/subscription/feed-level.ts';
+import { feedLevelOf } from '../../../src/data/feed/subscription/feed-level.ts';
 
 const keyspace = { name: 'carts', minimumReadLevel: 'ONE' } as const;
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { emptyCell } from '../../../src/causality/cell.ts';
-import { createLookup } from '../../../src/feed/subscription/lookup.ts';
+import { emptyCell } from '../../../src/replication/causality/cell.ts';
+import { createLookup } from '../../../src/data/feed/subscription/lookup.ts';
 
 test.each([
   ['never', [false, false], true],

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { gapReasons } from '../../../src/feed/resume/replica-progress.ts';
+import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
 import { caller, follow, put, simulated } from '../simulated.ts';
 
 test('a full catch-up queue ends a subscription with OVERLOADED, and its cursor resumes without loss', () =>

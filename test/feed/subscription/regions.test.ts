@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { gapReasons } from '../../../src/feed/resume/replica-progress.ts';
+import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
 import { geographyOf } from '../../simulation/workloads/regions/geography.ts';
 import { caller, follow, simulated } from '../simulated.ts';
 

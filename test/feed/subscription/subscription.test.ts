@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { join } from '../../../src/causality/cell.ts';
-import { SeenKeys } from '../../../src/feed/dedup/seen-keys.ts';
-import { FeedMemory } from '../../../src/feed/feed-memory.ts';
-import { Subscription } from '../../../src/feed/subscription/subscription.ts';
+import { join } from '../../../src/replication/causality/cell.ts';
+import { SeenKeys } from '../../../src/data/feed/dedup/seen-keys.ts';
+import { FeedMemory } from '../../../src/data/feed/feed-memory.ts';
+import { Subscription } from '../../../src/data/feed/subscription/subscription.ts';
 import { chain, changeOf } from '../support.ts';
 
 const [first, second] = chain('a', ['first', 'second'], 1000);

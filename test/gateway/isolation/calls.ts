@@ -9,7 +9,7 @@ import {
   type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
-import { canSelect, ruleOf } from '../../../src/graphql/field-rules.ts';
+import { canSelect, ruleOf } from '../../../src/api/graphql/field-rules.ts';
 import type { Call } from './transports.ts';
 
 export const schemaText = readFileSync('schema.graphql', 'utf8');

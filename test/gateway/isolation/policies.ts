@@ -1,4 +1,4 @@
-import { entryId, keyspaceId, tenantId } from '../../../src/graphql/resolvers/global-id.ts';
+import { entryId, keyspaceId, tenantId } from '../../../src/api/graphql/resolvers/global-id.ts';
 import type { Samples } from './calls.ts';
 import { bobsValue, keys } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Admission } from '../../../src/quotas/admission.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { Admission } from '../../../src/security/quotas/admission.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { defaultLimits } from '../../support/edge.ts';
 import { startModels } from './support.ts';
 

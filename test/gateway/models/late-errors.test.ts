@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from '@jest/globals';
-import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
+import { keyspaceFor } from '../../../src/data/models/model-keyspace.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
 import { until } from '../../support/socket.ts';
 import { pushedSchema, startModels } from './support.ts';

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { until } from '../../support/socket.ts';
 import { startModels } from './support.ts';
 

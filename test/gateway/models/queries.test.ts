@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from '@jest/globals';
-import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
+import { keyspaceFor } from '../../../src/data/models/model-keyspace.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
 import { bearer } from '../../support/edge-users.ts';
 import { sendBody } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';

@@ -1,6 +1,6 @@
 import { useResponseCache } from '@graphql-yoga/plugin-response-cache';
 import { afterEach, expect, test } from '@jest/globals';
-import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
+import { keyspaceFor } from '../../../src/data/models/model-keyspace.ts';
 import { bearer } from '../../support/edge-users.ts';
 import { send } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { assembleAccess } from '../../../src/assembly/access.ts';
-import { StoreError } from '../../../src/errors.ts';
-import { Admission } from '../../../src/quotas/admission.ts';
-import { defaultBudgetLimits, GatewayBudget } from '../../../src/quotas/gateway-budget.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
-import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
+import { assembleAccess } from '../../../src/app/assembly/access.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { Admission } from '../../../src/security/quotas/admission.ts';
+import { defaultBudgetLimits, GatewayBudget } from '../../../src/security/quotas/gateway-budget.ts';
+import { systemClock } from '../../../src/base/runtime/clock.ts';
+import { withSignedWriteIds } from '../../../src/data/service/signing/signed-write-ids.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
 import { account, clientOf, levels, put, snapshotQuery, transactQuery } from './requests.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { transactionLimits } from '../../../src/service/transactions/transaction-api.ts';
+import { transactionLimits } from '../../../src/data/service/transactions/transaction-api.ts';
 import { startRealEdge } from '../../support/real-edge.ts';
 import { connectSocket } from '../../support/socket.ts';
 import { eventually } from '../../support/store.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { extendSchema, GraphQLError, parse } from 'graphql';
-import { noTracing } from '../../../src/runtime/tracing.ts';
+import { noTracing } from '../../../src/base/runtime/tracing.ts';
 import { useExtendedEdge } from './extended-edge.ts';
 
 const typeDefs = `

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { GraphQLError } from 'graphql';
-import { StoreError } from '../../../src/errors.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { useExtendedEdge } from './extended-edge.ts';
 
 const overloaded = () => new StoreError('OVERLOADED', 'Busy.', { retryAfterMs: 5, writeId: 'w' });

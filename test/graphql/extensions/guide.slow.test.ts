@@ -15,7 +15,7 @@ beforeAll(async () => {
     readFileSync(pathOf('docs/guides/extensions.md'), 'utf8'),
   );
   const source = example
-    .replace("'quorate/server'", JSON.stringify(pathOf('src/server/server.ts')))
+    .replace("'quorate/server'", JSON.stringify(pathOf('src/app/server/server.ts')))
     .replace(
       'embedded: true',
       `embedded: { replicas: 1 }, logLevel: 'silent', timeouts: ${JSON.stringify(generousTimeouts)}`,

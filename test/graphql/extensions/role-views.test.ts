@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { execute, extendSchema, parse, printSchema, validate, validateSchema } from 'graphql';
-import { createRoleSchema } from '../../../src/graphql/role-schema.ts';
-import { createExecutableSchema } from '../../../src/graphql/schema.ts';
-import { createVisibleSchemas } from '../../../src/graphql/visible-schema.ts';
+import { createRoleSchema } from '../../../src/api/graphql/role-schema.ts';
+import { createExecutableSchema } from '../../../src/api/graphql/schema.ts';
+import { createVisibleSchemas } from '../../../src/api/graphql/visible-schema.ts';
 
 const typeDefs = `
   interface Priced { id: ID, margin: Int }

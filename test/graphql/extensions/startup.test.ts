@@ -3,8 +3,8 @@ import { extendSchema, introspectionFromSchema, parse, printSchema } from 'graph
 import {
   checkRootFields,
   usesCustomFields,
-} from '../../../src/graphql/extensions/custom-fields.ts';
-import { createExecutableSchema } from '../../../src/graphql/schema.ts';
+} from '../../../src/api/graphql/extensions/custom-fields.ts';
+import { createExecutableSchema } from '../../../src/api/graphql/schema.ts';
 
 const build = (typeDefs, resolvers?) =>
   createExecutableSchema({ extensions: { typeDefs, resolvers, source: 'server.ts' } });

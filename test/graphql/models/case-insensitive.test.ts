@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { openSchemas } from '../../../src/assembly/schemas.ts';
+import { openSchemas } from '../../../src/app/assembly/schemas.ts';
 import { connect, failure, withGateways } from './push/support.ts';
 import { admin, compile, user, withModels } from './support.ts';
 

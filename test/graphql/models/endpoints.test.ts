@@ -7,14 +7,14 @@ import {
   printSchema,
   validateSchema,
 } from 'graphql';
-import { createDocuments } from '../../../src/graphql/documents/documents.ts';
-import { compileSchema } from '../../../src/graphql/models/compile/compile-schema.ts';
-import { servedApi } from '../../../src/graphql/models/endpoints/served-api.ts';
-import { findApiBreaks } from '../../../src/graphql/models/evolution/breaking-changes.ts';
-import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
-import { createRoleSchema } from '../../../src/graphql/role-schema.ts';
-import { baseScalarNames } from '../../../src/models/model.ts';
-import { usesModelEvolution } from '../../../src/service/keyspaces/settings-fence.ts';
+import { createDocuments } from '../../../src/api/graphql/documents/documents.ts';
+import { compileSchema } from '../../../src/api/compiler/compile-schema.ts';
+import { servedApi } from '../../../src/api/graphql/models/endpoints/served-api.ts';
+import { findApiBreaks } from '../../../src/api/graphql/models/evolution/breaking-changes.ts';
+import { createModelSchema } from '../../../src/api/graphql/models/model-schema.ts';
+import { createRoleSchema } from '../../../src/api/graphql/role-schema.ts';
+import { baseScalarNames } from '../../../src/data/models/model.ts';
+import { usesModelEvolution } from '../../../src/data/metadata/keyspaces/settings-fence.ts';
 import { baseSchema, compile } from './support.ts';
 
 function build(api, sdl, gateway = baseSchema) {

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { compileSchema } from '../../../src/graphql/models/compile/compile-schema.ts';
-import { recordTypeOf } from '../../../src/models/record-type.ts';
-import { compileRules } from '../../../src/rules/compile.ts';
-import { decide } from '../../../src/rules/decide.ts';
-import { JsonInput } from '../../../src/rules/json-input.ts';
+import { compileSchema } from '../../../src/api/compiler/compile-schema.ts';
+import { recordTypeOf } from '../../../src/data/models/record-type.ts';
+import { compileRules } from '../../../src/data/rules/compile.ts';
+import { decide } from '../../../src/data/rules/decide.ts';
+import { JsonInput } from '../../../src/data/rules/json-input.ts';
 import { baseSchema, compile, user, withModels } from './support.ts';
 
 const sdlOf = (when) => `

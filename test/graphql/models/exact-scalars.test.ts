@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { buildSchema, extendSchema, parse, validateSchema } from 'graphql';
-import { compileSchema } from '../../../src/graphql/models/compile/compile-schema.ts';
-import { compareShapes } from '../../../src/graphql/models/evolution/shape-changes.ts';
-import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
-import { findStoredMisfit } from '../../../src/graphql/models/push/stored-misfit.ts';
-import { usesModelEvolution } from '../../../src/service/keyspaces/settings-fence.ts';
+import { compileSchema } from '../../../src/api/compiler/compile-schema.ts';
+import { compareShapes } from '../../../src/api/graphql/models/evolution/shape-changes.ts';
+import { createModelSchema } from '../../../src/api/graphql/models/model-schema.ts';
+import { findStoredMisfit } from '../../../src/api/graphql/models/push/stored-misfit.ts';
+import { usesModelEvolution } from '../../../src/data/metadata/keyspaces/settings-fence.ts';
 import { admin, baseSchema, compile, user, withModels } from './support.ts';
 
 const sdl = `

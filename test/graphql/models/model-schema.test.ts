@@ -7,10 +7,10 @@ import {
   validateSchema,
   GraphQLSchema,
 } from 'graphql';
-import { checkRootFields } from '../../../src/graphql/extensions/custom-fields.ts';
-import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
-import { typedApi } from '../../../src/graphql/models/typed-api.ts';
-import { noTracing } from '../../../src/runtime/tracing.ts';
+import { checkRootFields } from '../../../src/api/graphql/extensions/custom-fields.ts';
+import { createModelSchema } from '../../../src/api/graphql/models/model-schema.ts';
+import { typedApi } from '../../../src/api/graphql/models/typed-api.ts';
+import { noTracing } from '../../../src/base/runtime/tracing.ts';
 import { sdl, task, withBoard } from './reads/board.ts';
 import { admin, baseSchema, compile } from './support.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { recordTypeOf } from '../../../src/models/record-type.ts';
-import { compileRules } from '../../../src/rules/compile.ts';
-import { decide } from '../../../src/rules/decide.ts';
-import { JsonInput } from '../../../src/rules/json-input.ts';
+import { recordTypeOf } from '../../../src/data/models/record-type.ts';
+import { compileRules } from '../../../src/data/rules/compile.ts';
+import { decide } from '../../../src/data/rules/decide.ts';
+import { JsonInput } from '../../../src/data/rules/json-input.ts';
 import { admin, compile, user, withModels } from './support.ts';
 
 const [docType, laterType] = compile(`

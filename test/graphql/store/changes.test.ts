@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from '@jest/globals';
-import { createTenantStore } from '../../../src/graphql/extensions/store/tenant-store.ts';
+import { createTenantStore } from '../../../src/api/graphql/extensions/store/tenant-store.ts';
 import { ada, bob, codeOf } from '../../access/support.ts';
 import { app, withStore, writer } from './support.ts';
 

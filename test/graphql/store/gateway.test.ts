@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { assembleAccess } from '../../../src/assembly/access.ts';
-import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
-import { verifySession } from '../../../src/service/sessions/session-token.ts';
+import { assembleAccess } from '../../../src/app/assembly/access.ts';
+import { withSignedWriteIds } from '../../../src/data/service/signing/signed-write-ids.ts';
+import { verifySession } from '../../../src/data/service/sessions/session-token.ts';
 import { rules } from '../../access/support.ts';
 import { authenticatorByName, bearer } from '../../support/edge-users.ts';
 import { send, sendBody, startMemoryEdge } from '../../support/edge.ts';

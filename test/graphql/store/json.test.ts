@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { RawJson } from '../../../src/json/raw.ts';
-import { parseExact, stringifyExact } from '../../../src/graphql/extensions/store/json.ts';
-import { sameJson } from '../../../src/json/equal.ts';
+import { RawJson } from '../../../src/base/json/raw.ts';
+import { parseExact, stringifyExact } from '../../../src/base/json/exact-values.ts';
+import { sameJson } from '../../../src/base/json/equal.ts';
 
 test.each([
   '9007199254740993',

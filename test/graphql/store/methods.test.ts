@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { shapes } from '../../../src/graphql/extensions/store/shapes.ts';
-import { createTenantStore } from '../../../src/graphql/extensions/store/tenant-store.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { shapes } from '../../../src/api/graphql/extensions/store/shapes.ts';
+import { createTenantStore } from '../../../src/api/graphql/extensions/store/tenant-store.ts';
 import { app, errorOf, schema, withStore, writer } from './support.ts';
 
 const withTenantStore = (body, quota) =>

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { resolveConsistency } from '../../../src/graphql/consistency-options.ts';
-import { verifySession } from '../../../src/service/sessions/session-token.ts';
+import { resolveConsistency } from '../../../src/api/graphql/consistency-options.ts';
+import { verifySession } from '../../../src/data/service/sessions/session-token.ts';
 import { ada, codeOf } from '../../access/support.ts';
 import { app, withStore, writer } from './support.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { createTenantStore } from '../../../src/graphql/extensions/store/tenant-store.ts';
+import { createTenantStore } from '../../../src/api/graphql/extensions/store/tenant-store.ts';
 import { ada, admin, codeOf } from '../../access/support.ts';
 import { errorOf, withStore, writer } from './support.ts';
 

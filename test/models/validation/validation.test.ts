@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { checkEdits } from '../../../src/models/validation/check-edits.ts';
-import { checkRecord } from '../../../src/models/validation/check-record.ts';
+import { checkEdits } from '../../../src/data/models/validation/check-edits.ts';
+import { checkRecord } from '../../../src/data/models/validation/check-record.ts';
 import { edit, shape } from './shape.ts';
 
 function errorOf(check) {

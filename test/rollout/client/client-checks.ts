@@ -1,6 +1,6 @@
 /** Checks that the clients and gateways of the two releases work with each other. */
 import assert from 'node:assert/strict';
-import { featureLevels } from '../../../src/replica/gateway-level.ts';
+import { featureLevels } from '../../../src/replication/replica/gateway-level.ts';
 import { runProgram } from '../../support/process.ts';
 import { eventually } from '../../support/store.ts';
 import { createTenant, request } from '../api.ts';

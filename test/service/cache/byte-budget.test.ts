@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { ByteBudget } from '../../../src/service/cache/byte-budget.ts';
+import { ByteBudget } from '../../../src/data/service/cache/byte-budget.ts';
 
 function fill(budget, tenant, count, bytes = 10_500) {
   return Array.from({ length: count }, () => {

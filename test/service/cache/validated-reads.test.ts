@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { evaluateLatencies } from '../../../src/replica/guard/traffic.ts';
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { evaluateLatencies } from '../../../src/replication/replica/guard/traffic.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { openCache, valueOf } from './support.ts';
 

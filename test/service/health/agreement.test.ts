@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { levelNames } from '../../../src/service/health/requirements.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { levelNames } from '../../../src/data/service/health/requirements.ts';
 import { Bench, me } from '../../support/bench.ts';
 import { RegionBench } from '../../support/region-bench.ts';
 

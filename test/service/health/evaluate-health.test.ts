@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { createTopology } from '../../../src/placement/membership.ts';
-import { evaluateHealth } from '../../../src/service/health/evaluate-health.ts';
-import { keyspaceDefaults } from '../../../src/service/keyspaces/keyspace.ts';
+import { createTopology } from '../../../src/replication/placement/membership.ts';
+import { evaluateHealth } from '../../../src/data/service/health/evaluate-health.ts';
+import { keyspaceDefaults } from '../../../src/data/metadata/keyspaces/keyspace.ts';
 
 const keyspace = (settings = {}) => ({
   ...keyspaceDefaults,

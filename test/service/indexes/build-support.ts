@@ -1,8 +1,8 @@
 import { expect } from '@jest/globals';
-import { assembleStore } from '../../../src/assembly/store.ts';
-import { ReplicaError } from '../../../src/replica/replica.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { assembleStore } from '../../../src/app/assembly/store.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
+import { createMetrics } from '../../../src/base/runtime/metrics.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import { me } from '../../support/bench.ts';
 import { capturedLog } from '../../support/captured-log.ts';
 import { FaultyReplica } from '../../support/faulty-replica.ts';

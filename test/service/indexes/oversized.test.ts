@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { termsOfCell } from '../../../src/indexing/cell-terms.ts';
-import { indexLimits } from '../../../src/indexing/definition.ts';
-import { strictTermsOf } from '../../../src/indexing/terms.ts';
+import { termsOfCell } from '../../../src/replication/indexing/cell-terms.ts';
+import { indexLimits } from '../../../src/replication/indexing/definition.ts';
+import { strictTermsOf } from '../../../src/replication/indexing/terms.ts';
 import { me } from '../../support/bench.ts';
 import { clusterWith, refuse } from './build-support.ts';
 

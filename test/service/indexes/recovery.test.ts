@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { startChange } from '../../../src/topology/record.ts';
+import { startChange } from '../../../src/data/topology/record.ts';
 import { me } from '../../support/bench.ts';
 import { clusterWith, keyOf, keysOwnedBy } from './build-support.ts';
 

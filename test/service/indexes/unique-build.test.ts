@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { ReplicaError } from '../../../src/replica/replica.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import { me } from '../../support/bench.ts';
 import { clusterWith, keyOf, refuse } from './build-support.ts';
 import {

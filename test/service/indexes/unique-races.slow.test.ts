@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { ReplicaError } from '../../../src/replica/replica.ts';
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import { me } from '../../support/bench.ts';
 import {
   byEmail,

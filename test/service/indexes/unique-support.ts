@@ -1,7 +1,7 @@
-import { emptyCatalog } from '../../../src/indexing/definition.ts';
-import { toEntry } from '../../../src/service/entry.ts';
-import { systemPlan } from '../../../src/service/system/system-keyspace.ts';
-import { range } from '../../../src/coordinator/range/range.ts';
+import { emptyCatalog } from '../../../src/replication/indexing/definition.ts';
+import { toEntry } from '../../../src/data/service/entry.ts';
+import { systemPlan } from '../../../src/data/metadata/system/system-keyspace.ts';
+import { range } from '../../../src/replication/coordinator/range/range.ts';
 import { me } from '../../support/bench.ts';
 import { clusterWith } from './build-support.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { intentOf } from '../../../src/causality/cell.ts';
-import { ReplicaError } from '../../../src/replica/replica.ts';
+import { intentOf } from '../../../src/replication/causality/cell.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import { me } from '../../support/bench.ts';
 import { clusterWith } from './build-support.ts';
 import {

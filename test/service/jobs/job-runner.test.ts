@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import { runSlice } from '../../../src/service/jobs/checkpoint.ts';
-import { JobRunner } from '../../../src/service/jobs/job-runner.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { createMetrics } from '../../../src/base/runtime/metrics.ts';
+import { runSlice } from '../../../src/data/service/jobs/checkpoint.ts';
+import { JobRunner } from '../../../src/data/service/jobs/job-runner.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 /** Starts a kind whose jobs are named `tenant/id`. */

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from '@jest/globals';
-import type { StoreError } from '../../../src/errors.ts';
+import type { StoreError } from '../../../src/base/errors.ts';
 import { Bench, me } from '../../support/bench.ts';
 
 const names = Array.from({ length: 20 }, (_, index) => `k${index}`);

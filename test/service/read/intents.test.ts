@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { intentOf, visibleVersions } from '../../../src/causality/cell.ts';
+import { intentOf, visibleVersions } from '../../../src/replication/causality/cell.ts';
 import { indexedKeyspace, keysOf } from '../../coordinator/find-world.ts';
 import { Bench, me } from '../../support/bench.ts';
 import { checked, deleted, hold } from '../../support/intents.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { Bench, me, rejectionOf } from '../../support/bench.ts';
 
 const names = Array.from({ length: 200 }, (_, index) => `k${index}`);

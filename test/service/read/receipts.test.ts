@@ -1,5 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { combineReceipts, emptyReceipt, isGlobalQuorum } from '../../../src/coordinator/receipt.ts';
+import {
+  combineReceipts,
+  emptyReceipt,
+  isGlobalQuorum,
+} from '../../../src/replication/coordinator/receipt.ts';
 import { Bench, me } from '../../support/bench.ts';
 
 test('a batch is no quorum read if only its first key was', () => {

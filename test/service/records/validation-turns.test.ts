@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { inTurn } from '../../../src/service/records/validation-turns.ts';
+import { inTurn } from '../../../src/data/service/records/validation-turns.ts';
 
 test.each([
   ['take turns if their model has checks', { check: { pattern: '^a' } }, 'a|b|c'],

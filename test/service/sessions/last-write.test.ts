@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import type { LevelName } from '../../../src/service/levels.ts';
-import { signSessionForEntry } from '../../../src/service/sessions/session-token.ts';
-import type { EntryResult } from '../../../src/service/store.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import type { LevelName } from '../../../src/data/metadata/levels.ts';
+import { signSessionForEntry } from '../../../src/data/service/sessions/session-token.ts';
+import type { EntryResult } from '../../../src/data/service/store.ts';
 import { Bench, me } from '../../support/bench.ts';
 
 const keyspace = 'profiles';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import type { ConsistencyOptions, EntryResult } from '../../../src/service/store.ts';
-import { createSigner } from '../../../src/service/signing/signer.ts';
-import { verifySession } from '../../../src/service/sessions/session-token.ts';
-import { StoreError } from '../../../src/errors.ts';
+import type { ConsistencyOptions, EntryResult } from '../../../src/data/service/store.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
+import { verifySession } from '../../../src/data/service/sessions/session-token.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { Bench, me, rejectionOf } from '../../support/bench.ts';
 
 const keyspace = 'carts';

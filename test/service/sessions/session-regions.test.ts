@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { seededRandom } from '../../../src/runtime/random.ts';
-import { signSession, verifySession } from '../../../src/service/sessions/session-token.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
+import { signSession, verifySession } from '../../../src/data/service/sessions/session-token.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { RegionBench } from '../../support/region-bench.ts';
 

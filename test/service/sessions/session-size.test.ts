@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { emptyCell, type Sibling } from '../../../src/causality/cell.ts';
+import { emptyCell, type Sibling } from '../../../src/replication/causality/cell.ts';
 import {
   afterUnlistedWrite,
   type RequestScope,
-} from '../../../src/service/request/request-scope.ts';
-import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
-import { createSigner } from '../../../src/service/signing/signer.ts';
+} from '../../../src/data/service/request/request-scope.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
 import {
   certainlyFits,
   fitsInToken,
@@ -14,13 +14,13 @@ import {
   noReserve,
   reserveFor,
   floorsToEvict,
-} from '../../../src/service/sessions/session-size.ts';
+} from '../../../src/data/service/sessions/session-size.ts';
 import {
   verifySession,
   signSessionForEntry,
   signSession,
   tokenLimits,
-} from '../../../src/service/sessions/session-token.ts';
+} from '../../../src/data/service/sessions/session-token.ts';
 import {
   evictFloors,
   emptySession,
@@ -28,7 +28,7 @@ import {
   recordDots,
   withStamp,
   type Session,
-} from '../../../src/service/sessions/session.ts';
+} from '../../../src/data/service/sessions/session.ts';
 import { Bench, me, rejectionOf } from '../../support/bench.ts';
 
 const signingKey = 'the key of this bench';

@@ -1,18 +1,18 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { createSigner } from '../../../src/service/signing/signer.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
 import {
   afterObserving,
   emptySession,
   joinSessions,
   recordDots,
   type Session,
-} from '../../../src/service/sessions/session.ts';
+} from '../../../src/data/service/sessions/session.ts';
 import {
   verifySession,
   signSession,
   tokenLimits,
-} from '../../../src/service/sessions/session-token.ts';
+} from '../../../src/data/service/sessions/session-token.ts';
 
 const signer = createSigner(['a signing key for tests, long enough']);
 const seal = (session: Session): string => signSession(signer, 'acme', session);

@@ -1,7 +1,7 @@
 import { createCipheriv, hkdfSync } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import { PayloadCipher } from '../../../src/service/signing/cipher.ts';
-import { createSigner } from '../../../src/service/signing/signer.ts';
+import { PayloadCipher } from '../../../src/data/service/signing/cipher.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
 
 const signer = createSigner(['old key']);
 const encrypt = (payload) => signer.encrypt(signer.sign('cursor', ['t'], payload));

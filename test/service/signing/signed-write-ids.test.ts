@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from '@jest/globals';
-import { createSigner } from '../../../src/service/signing/signer.ts';
-import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
-import type { Store } from '../../../src/service/store.ts';
-import { StoreError } from '../../../src/errors.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
+import { withSignedWriteIds } from '../../../src/data/service/signing/signed-write-ids.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { createMemoryStore, type MemoryStore } from '../../support/memory-store.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
 

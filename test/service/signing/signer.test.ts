@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { expect, test } from '@jest/globals';
-import { createSigner } from '../../../src/service/signing/signer.ts';
+import { createSigner } from '../../../src/data/service/signing/signer.ts';
 
 test('the signature is HMAC-SHA-256, for keys shorter and longer than a block', () => {
   for (const key of ['k', 'é'.repeat(32), 'x'.repeat(64), 'y'.repeat(65), 'z'.repeat(300)]) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { TombstoneReaper } from '../../../src/repair/anti-entropy/tombstone-reaper.ts';
-import { handOver } from '../../../src/repair/hand-over/hand-over.ts';
-import { RecordGuard } from '../../../src/service/transactions/sweeper/record-guard.ts';
+import { TombstoneReaper } from '../../../src/replication/repair/anti-entropy/tombstone-reaper.ts';
+import { handOver } from '../../../src/replication/repair/hand-over/hand-over.ts';
+import { RecordGuard } from '../../../src/data/service/transactions/sweeper/record-guard.ts';
 import { Bench } from '../../support/bench.ts';
 import { plantIntent, unsweptBank } from './storage-support.ts';
 import { consensusOnly, stall } from './support.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/errors.ts';
-import { idempotencyWindowMs } from '../../../src/transactions/record.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { idempotencyWindowMs } from '../../../src/replication/transactions/record.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { at, equals, openBank, put, stall, transfer, valueOf } from './support.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { Mirrors } from '../../../src/assembly/mirrors.ts';
-import { createModelSchema } from '../../../src/graphql/models/model-schema.ts';
-import { keyspaceFor } from '../../../src/models/model-keyspace.ts';
+import { Mirrors } from '../../../src/app/assembly/mirrors.ts';
+import { createModelSchema } from '../../../src/api/graphql/models/model-schema.ts';
+import { keyspaceFor } from '../../../src/data/models/model-keyspace.ts';
 import { baseSchema, clientOf, compile, servicesOf } from '../../graphql/models/support.ts';
 import { me } from '../../support/bench.ts';
 import { hold } from '../../support/intents.ts';

@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import { Reader } from '../../../src/service/read/reader.ts';
+import { Reader } from '../../../src/data/service/read/reader.ts';
 import { admin } from '../../access/support.ts';
 import { ref, withTransactions } from '../../access/transaction-support.ts';
 

@@ -1,6 +1,6 @@
-import { nextBallot } from '../../../src/causality/ballot.ts';
-import { ballotOf, emptyCell, registerOf } from '../../../src/causality/cell.ts';
-import { joinInto } from '../../../src/repair/join-into.ts';
+import { nextBallot } from '../../../src/replication/causality/ballot.ts';
+import { ballotOf, emptyCell, registerOf } from '../../../src/replication/causality/cell.ts';
+import { joinInto } from '../../../src/replication/repair/join-into.ts';
 import { consensusCell, intentFor } from '../../support/intent-cells.ts';
 import { openBank } from './support.ts';
 

@@ -1,4 +1,4 @@
-import { intentOf } from '../../../src/causality/cell.ts';
+import { intentOf } from '../../../src/replication/causality/cell.ts';
 import { Bench, me } from '../../support/bench.ts';
 
 export const consensusOnly = { minimumWriteLevel: 'LINEARIZABLE' };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { registerSystemKeyspace } from '../../../src/service/system/system-keyspace.ts';
+import { registerSystemKeyspace } from '../../../src/data/metadata/system/system-keyspace.ts';
 import { Bench, me } from '../../support/bench.ts';
 import { plantIntent, unsweptBank } from './storage-support.ts';
 import { consensusOnly, openBank, stall } from './support.ts';

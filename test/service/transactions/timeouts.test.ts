@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { keyspaceCacheMs } from '../../../src/service/keyspaces/directory.ts';
+import { keyspaceCacheMs } from '../../../src/data/metadata/keyspaces/directory.ts';
 import { rejectionOf } from '../../support/bench.ts';
 import { openBank, transfer } from './support.ts';
 

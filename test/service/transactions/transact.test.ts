@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { revisionOf } from '../../../src/service/entry.ts';
-import { Reader } from '../../../src/service/read/reader.ts';
+import { revisionOf } from '../../../src/data/service/entry.ts';
+import { Reader } from '../../../src/data/service/read/reader.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { at, consensusOnly, equals, openBank, put, stall, transfer, valueOf } from './support.ts';
 

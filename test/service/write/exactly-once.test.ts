@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import { mergeOutcomes } from '../../../src/causality/merge-outcomes.ts';
+import { mergeOutcomes } from '../../../src/replication/causality/merge-outcomes.ts';
 import {
   createConfirmation,
   confirmationId,
   maxOutcomes,
   maxUnconfirmed,
-} from '../../../src/causality/record-retention.ts';
+} from '../../../src/replication/causality/record-retention.ts';
 import { Bench, me, rejectionOf } from '../../support/bench.ts';
 
 const at = { keyspace: 'orders', key: 'k' };

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { revisionOf } from '../../../src/service/entry.ts';
+import { revisionOf } from '../../../src/data/service/entry.ts';
 import { Bench, me } from '../../support/bench.ts';
 
 const lock = { keyspace: 'locks', key: 'job' };

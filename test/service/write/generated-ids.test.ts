@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { Mirrors } from '../../../src/assembly/mirrors.ts';
-import { nextBallot } from '../../../src/causality/ballot.ts';
-import { ballotOf, ordinaryPart, registerOf } from '../../../src/causality/cell.ts';
-import { PI } from '../../../src/causality/dot.ts';
-import { joinInto } from '../../../src/repair/join-into.ts';
-import { targetFor } from '../../../src/service/schemas/model-state.ts';
+import { Mirrors } from '../../../src/app/assembly/mirrors.ts';
+import { nextBallot } from '../../../src/replication/causality/ballot.ts';
+import { ballotOf, ordinaryPart, registerOf } from '../../../src/replication/causality/cell.ts';
+import { PI } from '../../../src/replication/causality/dot.ts';
+import { joinInto } from '../../../src/replication/repair/join-into.ts';
+import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
 import { compile } from '../../graphql/models/support.ts';
 import { me } from '../../support/bench.ts';
 import { RegionBench } from '../../support/region-bench.ts';

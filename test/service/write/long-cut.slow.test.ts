@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { maxUnconfirmed } from '../../../src/causality/record-retention.ts';
-import { joinInto } from '../../../src/repair/join-into.ts';
+import { maxUnconfirmed } from '../../../src/replication/causality/record-retention.ts';
+import { joinInto } from '../../../src/replication/repair/join-into.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { at, twoRegions } from './two-regions.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { decodeCell, digestOf, encodeCell } from '../../../src/causality/cell-codec.ts';
-import { createLwwCell, lastWriteWins } from '../../../src/causality/convergence.ts';
-import { withFinalRanks } from '../../../src/causality/provisional.ts';
-import { withIdempotencyRecord } from '../../../src/coordinator/write/change.ts';
-import { SeenKeys } from '../../../src/feed/dedup/seen-keys.ts';
+import { decodeCell, digestOf, encodeCell } from '../../../src/replication/causality/cell-codec.ts';
+import { createLwwCell, lastWriteWins } from '../../../src/replication/causality/convergence.ts';
+import { withFinalRanks } from '../../../src/replication/causality/provisional.ts';
+import { withIdempotencyRecord } from '../../../src/replication/coordinator/write/change.ts';
+import { SeenKeys } from '../../../src/data/feed/dedup/seen-keys.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
 import { at, local, twoRegions } from './two-regions.ts';
 

@@ -1,7 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { mergeOutcomes } from '../../../src/causality/merge-outcomes.ts';
-import { createConfirmation, sharingId } from '../../../src/causality/record-retention.ts';
-import { counterValue } from '../../../src/merging/counter.ts';
+import { mergeOutcomes } from '../../../src/replication/causality/merge-outcomes.ts';
+import {
+  createConfirmation,
+  sharingId,
+} from '../../../src/replication/causality/record-retention.ts';
+import { counterValue } from '../../../src/replication/merging/counter.ts';
 import { rejectionOf } from '../../support/bench.ts';
 import { twoRegions } from './two-regions.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { signWriteId } from '../../../src/service/signing/signed-values.ts';
-import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
+import { signWriteId } from '../../../src/data/service/signing/signed-values.ts';
+import { withSignedWriteIds } from '../../../src/data/service/signing/signed-write-ids.ts';
 import { Bench, me, rejectionOf } from '../../support/bench.ts';
 
 const at = { keyspace: 'orders', key: 'k' };

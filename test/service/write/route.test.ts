@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { planForKey, requiredOf } from '../../../src/coordinator/plan.ts';
-import { levels } from '../../../src/service/levels.ts';
-import { resolveLevel } from '../../../src/service/request/request-plan.ts';
-import { routeOf } from '../../../src/service/write/route.ts';
+import { planForKey, requiredOf } from '../../../src/replication/coordinator/plan.ts';
+import { levels } from '../../../src/data/metadata/levels.ts';
+import { resolveLevel } from '../../../src/data/service/request/request-plan.ts';
+import { routeOf } from '../../../src/data/service/write/route.ts';
 import { RegionBench } from '../../support/region-bench.ts';
 
 const shape = { fields: [] };

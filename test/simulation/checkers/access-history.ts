@@ -1,4 +1,4 @@
-import type { Entry } from '../../../src/service/store.ts';
+import type { Entry } from '../../../src/data/service/store.ts';
 
 /**
  * The history of the `ownership` scenario. Every value is an object with an `owner` and marks. A write adds the mark

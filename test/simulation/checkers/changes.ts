@@ -1,4 +1,4 @@
-import type { VersionVector } from '../../../src/causality/version-vector.ts';
+import type { VersionVector } from '../../../src/replication/causality/version-vector.ts';
 import type { Operation } from '../history.ts';
 import { byKey, nameOf, reflects } from './versions.ts';
 

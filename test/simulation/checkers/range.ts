@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../src/service/levels.ts';
+import type { LevelName } from '../../../src/data/metadata/levels.ts';
 
 /** One paginated scan of a range, as seen by a client. */
 export interface Walk {

@@ -1,5 +1,5 @@
-import { StoreError } from '../../../src/errors.ts';
-import type { Caller, GetManyResult, Store } from '../../../src/service/store.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import type { Caller, GetManyResult, Store } from '../../../src/data/service/store.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';

@@ -1,14 +1,17 @@
-import type { Cell, Sibling } from '../../../src/causality/cell.ts';
-import { formatDot } from '../../../src/causality/dot.ts';
-import { decodeDocument, encodeDocument } from '../../../src/merging/stored-document.ts';
-import { refIn } from '../../../src/repair/anti-entropy/repair-keyspace.ts';
-import { toEntry } from '../../../src/service/entry.ts';
-import type { Caller, Store } from '../../../src/service/store.ts';
+import type { Cell, Sibling } from '../../../src/replication/causality/cell.ts';
+import { formatDot } from '../../../src/replication/causality/dot.ts';
+import {
+  decodeDocument,
+  encodeDocument,
+} from '../../../src/replication/merging/stored-document.ts';
+import { refIn } from '../../../src/replication/repair/anti-entropy/repair-keyspace.ts';
+import { toEntry } from '../../../src/data/service/entry.ts';
+import type { Caller, Store } from '../../../src/data/service/store.ts';
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';
-import { finish } from '../../../src/runtime/time-slices.ts';
+import { finish } from '../../../src/base/runtime/time-slices.ts';
 
 /** Replaces methods of the store below the access rules, which lookups and cascades use too. */
 function overriding(methods: (store: Store, world: World) => Partial<Store>): () => Defects {

@@ -1,5 +1,9 @@
-import type { Cell } from '../../../src/causality/cell.ts';
-import type { CallOptions, CellRef, SwapRequest } from '../../../src/replica/replica.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
+import type {
+  CallOptions,
+  CellRef,
+  SwapRequest,
+} from '../../../src/replication/replica/replica.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { PassingLink } from './links.ts';

@@ -1,5 +1,5 @@
-import type { Barrier, CellSource } from '../../../src/replica/barrier.ts';
-import type { Replica } from '../../../src/replica/replica.ts';
+import type { Barrier, CellSource } from '../../../src/replication/replica/barrier.ts';
+import type { Replica } from '../../../src/replication/replica/replica.ts';
 import { recordKeyspace } from '../workloads/transactions/faults.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';

@@ -1,4 +1,4 @@
-import { consensusRules } from '../../../src/paxos/proposer.ts';
+import { consensusRules } from '../../../src/replication/paxos/proposer.ts';
 import type { Process } from '../world/process.ts';
 import type { Defects } from './defects.ts';
 import { forgetfulFeed, losingFeed, reorderingFeed, unsteadyFeed } from './feeds.ts';

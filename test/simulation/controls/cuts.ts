@@ -1,7 +1,7 @@
-import { preferenceListOf } from '../../../src/placement/preference-list.ts';
-import { bestPoint } from '../../../src/placement/range-points.ts';
-import { createRing, membersClockwise } from '../../../src/placement/ring.ts';
-import type { TopologyRecord } from '../../../src/topology/record.ts';
+import { preferenceListOf } from '../../../src/replication/placement/preference-list.ts';
+import { bestPoint } from '../../../src/replication/placement/range-points.ts';
+import { createRing, membersClockwise } from '../../../src/replication/placement/ring.ts';
+import type { TopologyRecord } from '../../../src/data/topology/record.ts';
 import type { Control } from './controls.ts';
 
 /** Switches reads and writes to a range's new replicas before any data is copied. */

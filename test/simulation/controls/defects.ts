@@ -1,11 +1,11 @@
-import type { AssembledStore, StoreOptions } from '../../../src/assembly/store.ts';
-import type { Store } from '../../../src/service/store.ts';
-import type { Feed } from '../../../src/feed/feed.ts';
+import type { AssembledStore, StoreOptions } from '../../../src/app/assembly/store.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import type { Feed } from '../../../src/data/feed/feed.ts';
 import type { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
-import type { ChangeSource } from '../../../src/replica/change-source.ts';
-import type { Replica } from '../../../src/replica/replica.ts';
-import type { TopologyRecord } from '../../../src/topology/record.ts';
-import type { Clock } from '../../../src/runtime/clock.ts';
+import type { ChangeSource } from '../../../src/replication/replica/change-source.ts';
+import type { Replica } from '../../../src/replication/replica/replica.ts';
+import type { TopologyRecord } from '../../../src/data/topology/record.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import type { Process } from '../world/process.ts';
 import type { World } from '../world/world.ts';
 

@@ -1,10 +1,10 @@
-import type { Cell } from '../../../src/causality/cell.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
 import type {
   CallOptions,
   CellRef,
   SwapRequest,
   SwapResult,
-} from '../../../src/replica/replica.ts';
+} from '../../../src/replication/replica/replica.ts';
 import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 

@@ -1,4 +1,4 @@
-import type { ChangeEvent, Feed } from '../../../src/feed/feed.ts';
+import type { ChangeEvent, Feed } from '../../../src/data/feed/feed.ts';
 
 /** Drops every fifth change. */
 export function losingFeed(feed: Feed): Feed {

@@ -1,9 +1,14 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import { keyAt } from '../../../src/indexing/terms.ts';
-import type { CallOptions, CellRef, Replica, StoredCell } from '../../../src/replica/replica.ts';
-import { createDataStore } from '../../../src/service/data-store.ts';
-import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
-import type { ConsistencyOptions, RangeResult, Store } from '../../../src/service/store.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import { keyAt } from '../../../src/replication/indexing/terms.ts';
+import type {
+  CallOptions,
+  CellRef,
+  Replica,
+  StoredCell,
+} from '../../../src/replication/replica/replica.ts';
+import { createDataStore } from '../../../src/data/service/data-store.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { ConsistencyOptions, RangeResult, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';

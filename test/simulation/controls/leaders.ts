@@ -1,7 +1,7 @@
-import { consensusRules, type ConsensusRules } from '../../../src/paxos/proposer.ts';
-import { isReservation } from '../../../src/paxos/reservation.ts';
+import { consensusRules, type ConsensusRules } from '../../../src/replication/paxos/proposer.ts';
+import { isReservation } from '../../../src/replication/paxos/reservation.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
-import type { Replica, StoredCell, SwapRequest } from '../../../src/replica/replica.ts';
+import type { Replica, StoredCell, SwapRequest } from '../../../src/replication/replica/replica.ts';
 import type { Control } from './controls.ts';
 import { LyingLogs } from './settlement-links.ts';
 import { believingFollowers, believingLeaders } from './stores.ts';

@@ -3,9 +3,9 @@ import {
   unreplacedVersions,
   type Cell,
   type Dependency,
-} from '../../../src/causality/cell.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
-import type { BucketDigest } from '../../../src/replica/buckets.ts';
+} from '../../../src/replication/causality/cell.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
+import type { BucketDigest } from '../../../src/replication/replica/buckets.ts';
 import type {
   BucketRequest,
   CollectOptions,
@@ -15,7 +15,7 @@ import type {
   KeyRequest,
   RepairClaim,
   RepairProgress,
-} from '../../../src/replica/digest-source.ts';
+} from '../../../src/replication/replica/digest-source.ts';
 import {
   ReplicaError,
   type BriefCell,
@@ -30,17 +30,20 @@ import {
   type StoredCell,
   type SwapRequest,
   type SwapResult,
-} from '../../../src/replica/replica.ts';
-import type { HistoryRequest, LoggedWrites } from '../../../src/replica/write-history.ts';
+} from '../../../src/replication/replica/replica.ts';
+import type {
+  HistoryRequest,
+  LoggedWrites,
+} from '../../../src/replication/replica/write-history.ts';
 import type {
   Hint,
   HintClaim,
   HintCount,
   HintRemoval,
   NewHint,
-} from '../../../src/replica/hint-store.ts';
-import type { IdentityStore, ReplicaIdentity } from '../../../src/replica/identity.ts';
-import type { Clock } from '../../../src/runtime/clock.ts';
+} from '../../../src/replication/replica/hint-store.ts';
+import type { IdentityStore, ReplicaIdentity } from '../../../src/replication/replica/identity.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import { isRepair } from './replicas.ts';
 
 /** A link that forwards every call. Base class for defective links. */

@@ -4,7 +4,7 @@ import type {
   ChangeSession,
   ChangeSource,
   KeyFilter,
-} from '../../../src/replica/change-source.ts';
+} from '../../../src/replication/replica/change-source.ts';
 
 /** Treats running transactions as finished, so the reader misses late commits. */
 export function readingPastTheOldestRunning(source: ChangeSource): ChangeSource {

@@ -1,5 +1,5 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import type { Store } from '../../../src/service/store.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import type { Store } from '../../../src/data/service/store.ts';
 import type { Control } from './controls.ts';
 import { ForgettingParts } from './documents.ts';
 import { withOverrides } from './stores.ts';

@@ -1,10 +1,13 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import { latestUs, withOutcome, type Cell } from '../../../src/causality/cell.ts';
-import { createConfirmation, confirmationId } from '../../../src/causality/record-retention.ts';
-import { parseWriteName } from '../../../src/causality/write-id.ts';
-import type { Store } from '../../../src/service/store.ts';
-import { resolveOrFence } from '../../../src/coordinator/unknown-outcome/resolve.ts';
-import { StoreError } from '../../../src/errors.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import { latestUs, withOutcome, type Cell } from '../../../src/replication/causality/cell.ts';
+import {
+  createConfirmation,
+  confirmationId,
+} from '../../../src/replication/causality/record-retention.ts';
+import { parseWriteName } from '../../../src/replication/causality/write-id.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import { resolveOrFence } from '../../../src/replication/coordinator/unknown-outcome/resolve.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import type { Control } from './controls.ts';
 import { rewritingCells } from './attempts.ts';
 import { withOverrides } from './stores.ts';

@@ -1,9 +1,9 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import type { Store } from '../../../src/service/store.ts';
-import { TombstoneReaper } from '../../../src/repair/anti-entropy/tombstone-reaper.ts';
-import type { CollectOptions } from '../../../src/replica/digest-source.ts';
-import type { CellRef } from '../../../src/replica/replica.ts';
-import type { TopologyRecord } from '../../../src/topology/record.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import { TombstoneReaper } from '../../../src/replication/repair/anti-entropy/tombstone-reaper.ts';
+import type { CollectOptions } from '../../../src/replication/replica/digest-source.ts';
+import type { CellRef } from '../../../src/replication/replica/replica.ts';
+import type { TopologyRecord } from '../../../src/data/topology/record.ts';
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';

@@ -1,6 +1,6 @@
-import { openSchemas } from '../../../src/assembly/schemas.ts';
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import type { KeyspaceRecord } from '../../../src/service/keyspaces/keyspace-record.ts';
+import { openSchemas } from '../../../src/app/assembly/schemas.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import type { KeyspaceRecord } from '../../../src/data/metadata/keyspaces/keyspace-record.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 

@@ -1,7 +1,7 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import type { RegionQuorums } from '../../../src/coordinator/region-quorum.ts';
-import { signSession, verifySession } from '../../../src/service/sessions/session-token.ts';
-import type { Store } from '../../../src/service/store.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import type { RegionQuorums } from '../../../src/replication/coordinator/region-quorum.ts';
+import { signSession, verifySession } from '../../../src/data/service/sessions/session-token.ts';
+import type { Store } from '../../../src/data/service/store.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';

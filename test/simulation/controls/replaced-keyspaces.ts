@@ -1,5 +1,5 @@
-import type { ChangeEvent, Feed } from '../../../src/feed/feed.ts';
-import { gapReasons } from '../../../src/feed/resume/replica-progress.ts';
+import type { ChangeEvent, Feed } from '../../../src/data/feed/feed.ts';
+import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
 import type { Control } from './controls.ts';
 
 /** A subscriber that resumes from before the first of these gaps gets the second. */

@@ -1,7 +1,7 @@
-import { emptyCell, isTombstone, type Cell } from '../../../src/causality/cell.ts';
-import type { CollectOptions } from '../../../src/replica/digest-source.ts';
-import type { Hint, HintClaim, HintRemoval } from '../../../src/replica/hint-store.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
+import { emptyCell, isTombstone, type Cell } from '../../../src/replication/causality/cell.ts';
+import type { CollectOptions } from '../../../src/replication/replica/digest-source.ts';
+import type { Hint, HintClaim, HintRemoval } from '../../../src/replication/replica/hint-store.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import { toPage, toPageDigest } from '../../support/memory-replica/memory-rows.ts';
 import type {
@@ -14,8 +14,8 @@ import type {
   StoredCell,
   SwapRequest,
   SwapResult,
-} from '../../../src/replica/replica.ts';
-import { asDeletedCell, type DeadCell } from '../../../src/replica/retirement.ts';
+} from '../../../src/replication/replica/replica.ts';
+import { asDeletedCell, type DeadCell } from '../../../src/replication/replica/retirement.ts';
 
 /** Call options with no deadline. */
 const never = { deadlineMs: Infinity };

@@ -1,6 +1,6 @@
-import type { Cell } from '../../../src/causality/cell.ts';
-import { PI } from '../../../src/causality/dot.ts';
-import type { OutcomeRecord } from '../../../src/causality/outcomes.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
+import { PI } from '../../../src/replication/causality/dot.ts';
+import type { OutcomeRecord } from '../../../src/replication/causality/outcomes.ts';
 import type {
   CallOptions,
   CellRef,
@@ -8,8 +8,11 @@ import type {
   StoredCell,
   SwapRequest,
   SwapResult,
-} from '../../../src/replica/replica.ts';
-import type { HistoryRequest, LoggedWrites } from '../../../src/replica/write-history.ts';
+} from '../../../src/replication/replica/replica.ts';
+import type {
+  HistoryRequest,
+  LoggedWrites,
+} from '../../../src/replication/replica/write-history.ts';
 import { PassingLink } from './links.ts';
 
 type Stage = NonNullable<OutcomeRecord['settlement']>['stage'];

@@ -1,9 +1,9 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import { toEntry } from '../../../src/service/entry.ts';
-import { verifySession, signSession } from '../../../src/service/sessions/session-token.ts';
-import type { ConsistencyOptions, Store } from '../../../src/service/store.ts';
-import { read } from '../../../src/coordinator/read/read.ts';
-import { StoreError } from '../../../src/errors.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import { toEntry } from '../../../src/data/service/entry.ts';
+import { verifySession, signSession } from '../../../src/data/service/sessions/session-token.ts';
+import type { ConsistencyOptions, Store } from '../../../src/data/service/store.ts';
+import { read } from '../../../src/replication/coordinator/read/read.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import type { World } from '../world/world.ts';
 
 /** Returns the object with some methods replaced. */

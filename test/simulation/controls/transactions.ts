@@ -1,5 +1,8 @@
-import { consensusRules } from '../../../src/paxos/proposer.ts';
-import { transactionRules, type TransactionRules } from '../../../src/transactions/rules.ts';
+import { consensusRules } from '../../../src/replication/paxos/proposer.ts';
+import {
+  transactionRules,
+  type TransactionRules,
+} from '../../../src/replication/transactions/rules.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 

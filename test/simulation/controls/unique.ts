@@ -1,5 +1,5 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import type { CellRef, Replica } from '../../../src/replica/replica.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import type { CellRef, Replica } from '../../../src/replication/replica/replica.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';

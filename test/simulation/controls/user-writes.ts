@@ -1,5 +1,5 @@
-import { PI } from '../../../src/causality/dot.ts';
-import type { Store } from '../../../src/service/store.ts';
+import { PI } from '../../../src/replication/causality/dot.ts';
+import type { Store } from '../../../src/data/service/store.ts';
 import { maxSeats } from '../checkers/user-writes.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';

@@ -1,8 +1,8 @@
-import type { AssembledStore } from '../../../src/assembly/store.ts';
-import { emptyCell } from '../../../src/causality/cell.ts';
-import type { PolledChange, PollResult } from '../../../src/replica/change-poller.ts';
-import type { CellRef, Replica } from '../../../src/replica/replica.ts';
-import type { ConsistencyOptions, Store } from '../../../src/service/store.ts';
+import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import { emptyCell } from '../../../src/replication/causality/cell.ts';
+import type { PolledChange, PollResult } from '../../../src/replication/replica/change-poller.ts';
+import type { CellRef, Replica } from '../../../src/replication/replica/replica.ts';
+import type { ConsistencyOptions, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import { Link } from '../world/link.ts';
 import type { Control } from './controls.ts';

@@ -1,4 +1,4 @@
-import { levels, type LevelName } from '../../../src/service/levels.ts';
+import { levels, type LevelName } from '../../../src/data/metadata/levels.ts';
 import {
   checkAvailability,
   type Expected,

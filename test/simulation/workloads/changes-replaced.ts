@@ -1,4 +1,4 @@
-import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
 import { Client } from '../client.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';

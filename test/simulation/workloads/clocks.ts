@@ -1,5 +1,5 @@
-import { revisionOf } from '../../../src/service/entry.ts';
-import { StoreError } from '../../../src/errors.ts';
+import { revisionOf } from '../../../src/data/service/entry.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { checkInOrder } from '../checkers/in-order.ts';
 import { checkLocks, type Acquisition } from '../checkers/locks.ts';
 import { Client } from '../client.ts';

@@ -3,9 +3,9 @@ import { checkSiblings } from '../checkers/siblings.ts';
 import { Client } from '../client.ts';
 import { ownRows } from '../final-state.ts';
 import type { Scenario, Setting, Violations } from '../scenario.ts';
-import type { Sibling } from '../../../src/causality/cell.ts';
-import { includes, emptyVector } from '../../../src/causality/version-vector.ts';
-import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
+import type { Sibling } from '../../../src/replication/causality/cell.ts';
+import { includes, emptyVector } from '../../../src/replication/causality/version-vector.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
 import type { Faults } from '../world/nemesis.ts';
 import type { World } from '../world/world.ts';
 

@@ -1,4 +1,4 @@
-import { reinstate, relieve } from '../../../src/topology/leaders/election.ts';
+import { reinstate, relieve } from '../../../src/data/topology/leaders/election.ts';
 import { checkLinearizable } from '../checkers/linearizable.ts';
 import { checkStaleness } from '../checkers/staleness.ts';
 import { Client } from '../client.ts';

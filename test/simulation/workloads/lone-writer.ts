@@ -1,7 +1,7 @@
-import type { Store } from '../../../src/service/store.ts';
-import { StoreError } from '../../../src/errors.ts';
-import type { Edit } from '../../../src/merging/edit.ts';
-import { canonicalText } from '../../../src/json/tree.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import type { Edit } from '../../../src/replication/merging/edit.ts';
+import { canonicalText } from '../../../src/base/json/tree.ts';
 import { expectedAfter, savedBy, type Operation } from '../../merging/plain-json.ts';
 import { Client } from '../client.ts';
 import { defaultSetting, type Scenario } from '../scenario.ts';

@@ -1,8 +1,8 @@
-import { join, type Cell } from '../../../src/causality/cell.ts';
-import type { LevelName } from '../../../src/service/levels.ts';
-import { StoreError } from '../../../src/errors.ts';
-import type { Edit } from '../../../src/merging/edit.ts';
-import { mergedVersions } from '../../../src/merging/merged-cell.ts';
+import { join, type Cell } from '../../../src/replication/causality/cell.ts';
+import type { LevelName } from '../../../src/data/metadata/levels.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import type { Edit } from '../../../src/replication/merging/edit.ts';
+import { mergedVersions } from '../../../src/replication/merging/merged-cell.ts';
 import { checkDocument, type Change, type Document } from '../checkers/documents.ts';
 import { divergence } from '../checkers/siblings.ts';
 import { Client } from '../client.ts';

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Cell } from '../../../src/causality/cell.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
 import { checkLastWriteWins, type Offered } from '../checkers/last-write-wins.ts';
 import { Client } from '../client.ts';
 import { finalState } from '../final-state.ts';

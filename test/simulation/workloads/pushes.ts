@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import { openSchemas } from '../../../src/assembly/schemas.ts';
-import { StoreError } from '../../../src/errors.ts';
-import { decodeKeyspaceRecord } from '../../../src/service/keyspaces/keyspace-record.ts';
+import { openSchemas } from '../../../src/app/assembly/schemas.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import { decodeKeyspaceRecord } from '../../../src/data/metadata/keyspaces/keyspace-record.ts';
 import { connect } from '../../graphql/models/push/support.ts';
 import { checkPushes, schemaOf, type ModelState, type PushHistory } from '../checkers/pushes.ts';
 import { defaultSetting, type Scenario } from '../scenario.ts';

@@ -1,7 +1,7 @@
-import type { PartitionerName } from '../../../src/placement/partitioner.ts';
-import type { LevelName } from '../../../src/service/levels.ts';
-import type { RangeResult, Store } from '../../../src/service/store.ts';
-import { StoreError } from '../../../src/errors.ts';
+import type { PartitionerName } from '../../../src/replication/placement/partitioner.ts';
+import type { LevelName } from '../../../src/data/metadata/levels.ts';
+import type { RangeResult, Store } from '../../../src/data/service/store.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { checkQuorum } from '../checkers/quorum.ts';
 import { checkRange, type Walk } from '../checkers/range.ts';
 import { Client } from '../client.ts';

@@ -1,4 +1,4 @@
-import { StoreError } from '../../../src/errors.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { defaultSetting, type Scenario } from '../scenario.ts';
 import { caller, Expectations, finalValues, Writer } from './writer.ts';
 

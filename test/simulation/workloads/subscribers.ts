@@ -1,5 +1,5 @@
-import { visibleVersions } from '../../../src/causality/cell.ts';
-import type { ChangeEvent, ChangesArguments } from '../../../src/feed/feed.ts';
+import { visibleVersions } from '../../../src/replication/causality/cell.ts';
+import type { ChangeEvent, ChangesArguments } from '../../../src/data/feed/feed.ts';
 import type { Connection, FeedEvent, Subscriber } from '../checkers/changes.ts';
 import { valuesIn } from '../history.ts';
 import type { Gateway } from '../world/gateway.ts';

@@ -1,8 +1,8 @@
-import { emptyCell, join } from '../../../src/causality/cell.ts';
-import { toEntry } from '../../../src/service/entry.ts';
-import { withSignedWriteIds } from '../../../src/service/signing/signed-write-ids.ts';
-import type { Store } from '../../../src/service/store.ts';
-import { StoreError } from '../../../src/errors.ts';
+import { emptyCell, join } from '../../../src/replication/causality/cell.ts';
+import { toEntry } from '../../../src/data/service/entry.ts';
+import { withSignedWriteIds } from '../../../src/data/service/signing/signed-write-ids.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import { StoreError } from '../../../src/base/errors.ts';
 import { Client } from '../client.ts';
 import type { World } from '../world/world.ts';
 import { throughShorthands } from '../../support/through-shorthands.ts';

@@ -1,8 +1,8 @@
-import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
-import { joinInto } from '../../../src/repair/join-into.ts';
-import { CellIndexer } from '../../../src/replica/guard/cell-indexer.ts';
-import type { CellRef, Replica } from '../../../src/replica/replica.ts';
-import type { Random } from '../../../src/runtime/random.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import { joinInto } from '../../../src/replication/repair/join-into.ts';
+import { CellIndexer } from '../../../src/replication/replica/guard/cell-indexer.ts';
+import type { CellRef, Replica } from '../../../src/replication/replica/replica.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
 import { withOverrides } from '../controls/stores.ts';
 import { Process } from './process.ts';
 import type { Server } from './server.ts';

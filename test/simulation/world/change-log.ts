@@ -10,13 +10,13 @@ import {
   type RecentQuery,
   type RecentChanges,
   type KeyFilter,
-} from '../../../src/replica/change-source.ts';
-import { compareKeys } from '../../../src/placement/key-order.ts';
-import { tokenOf } from '../../../src/placement/token.ts';
-import type { CellRef } from '../../../src/replica/cell-ref.ts';
-import { mayContain } from '../../../src/replica/key-bloom-filter.ts';
-import { ReplicaError } from '../../../src/replica/replica.ts';
-import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
+} from '../../../src/replication/replica/change-source.ts';
+import { compareKeys } from '../../../src/replication/placement/key-order.ts';
+import { tokenOf } from '../../../src/replication/placement/token.ts';
+import type { CellRef } from '../../../src/replication/replica/cell-ref.ts';
+import { mayContain } from '../../../src/replication/replica/key-bloom-filter.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
+import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
 import { toPollResult } from '../../support/memory-replica/memory-rows.ts';
 import type { Link } from './link.ts';
 import type { Process } from './process.ts';
@@ -29,7 +29,7 @@ const timeoutMs = 400;
 
 /**
  * Returns a memory replica's change log over the simulated network. A timeout or a server restart ends the session.
- * Reads mirror `src/replica/postgres/statements/change-statements.ts`.
+ * Reads mirror `src/replication/replica/postgres/statements/change-statements.ts`.
  */
 export function changeSource(process: Process, server: Server, link: Link): ChangeSource {
   return {

@@ -1,16 +1,16 @@
-import type { Keyspace } from '../../../src/service/keyspaces/keyspace.ts';
-import { StoreError } from '../../../src/errors.ts';
-import type { KeyRange } from '../../../src/placement/key-range.ts';
-import { RING_SIZE } from '../../../src/placement/token.ts';
-import type { Random } from '../../../src/runtime/random.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import { StoreError } from '../../../src/base/errors.ts';
+import type { KeyRange } from '../../../src/replication/placement/key-range.ts';
+import { RING_SIZE } from '../../../src/replication/placement/token.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
 import {
   mergeAt,
   moveTo,
   rangesIn,
   splitAt,
   withRanges,
-} from '../../../src/topology/range-edits.ts';
-import { cancelChange, setPaused, type TopologyRecord } from '../../../src/topology/record.ts';
+} from '../../../src/data/topology/range-edits.ts';
+import { cancelChange, setPaused, type TopologyRecord } from '../../../src/data/topology/record.ts';
 import type { World } from './world.ts';
 
 const deafMs = 6_000;

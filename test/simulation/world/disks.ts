@@ -1,6 +1,6 @@
 import type { IdentityState } from '../../support/memory-replica/memory-identity.ts';
 import type { MemorySnapshot } from '../../support/memory-replica/memory-rows.ts';
-import type { Random } from '../../../src/runtime/random.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
 import type { Server } from './server.ts';
 import type { World } from './world.ts';
 

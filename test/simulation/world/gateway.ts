@@ -1,17 +1,17 @@
-import { assembleAccess } from '../../../src/assembly/access.ts';
-import { Mirrors } from '../../../src/assembly/mirrors.ts';
+import { assembleAccess } from '../../../src/app/assembly/access.ts';
+import { Mirrors } from '../../../src/app/assembly/mirrors.ts';
 import {
   assembleStore,
   type AssembledStore,
   type StoreOptions,
-} from '../../../src/assembly/store.ts';
-import type { Store } from '../../../src/service/store.ts';
-import { silentLog } from '../../../src/runtime/log.ts';
-import { createMetrics } from '../../../src/runtime/metrics.ts';
-import type { Random } from '../../../src/runtime/random.ts';
-import { createFeed, type Feed, type FeedSettings } from '../../../src/feed/feed.ts';
-import { isKeyMoving } from '../../../src/feed/keyspaces/moves.ts';
-import { startTrimming } from '../../../src/feed/trim.ts';
+} from '../../../src/app/assembly/store.ts';
+import type { Store } from '../../../src/data/service/store.ts';
+import { silentLog } from '../../../src/base/runtime/log.ts';
+import { createMetrics } from '../../../src/base/runtime/metrics.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
+import { createFeed, type Feed, type FeedSettings } from '../../../src/data/feed/feed.ts';
+import { isKeyMoving } from '../../../src/data/feed/keyspaces/moves.ts';
+import { startTrimming } from '../../../src/data/feed/trim.ts';
 import type { Defects } from '../controls/defects.ts';
 import { changeSource } from './change-log.ts';
 import { Link } from './link.ts';

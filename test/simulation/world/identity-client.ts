@@ -5,8 +5,8 @@ import type {
   ReplicaIdentity,
   StatusChange,
   Observation,
-} from '../../../src/replica/identity.ts';
-import type { CallOptions } from '../../../src/replica/replica.ts';
+} from '../../../src/replication/replica/identity.ts';
+import type { CallOptions } from '../../../src/replication/replica/replica.ts';
 import type { Process } from './process.ts';
 import type { Server } from './server.ts';
 import { Wire, type LinkDeps } from './wire.ts';

@@ -1,5 +1,5 @@
-import type { Cell } from '../../../src/causality/cell.ts';
-import type { BucketDigest } from '../../../src/replica/buckets.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
+import type { BucketDigest } from '../../../src/replication/replica/buckets.ts';
 import type {
   BucketRequest,
   CollectOptions,
@@ -9,7 +9,7 @@ import type {
   KeyRequest,
   RepairClaim,
   RepairProgress,
-} from '../../../src/replica/digest-source.ts';
+} from '../../../src/replication/replica/digest-source.ts';
 import {
   ReplicaError,
   type BriefCell,
@@ -24,20 +24,23 @@ import {
   type StoredCell,
   type SwapRequest,
   type SwapResult,
-} from '../../../src/replica/replica.ts';
-import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
+} from '../../../src/replication/replica/replica.ts';
+import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
 import { routeBarrier } from '../../support/memory-replica/memory-barriers.ts';
 import { pollLog } from './change-log.ts';
-import type { ReplicaIdentity } from '../../../src/replica/identity.ts';
-import type { DeadCell, DeadCellRequest } from '../../../src/replica/retirement.ts';
-import type { HistoryRequest, LoggedWrites } from '../../../src/replica/write-history.ts';
+import type { ReplicaIdentity } from '../../../src/replication/replica/identity.ts';
+import type { DeadCell, DeadCellRequest } from '../../../src/replication/replica/retirement.ts';
+import type {
+  HistoryRequest,
+  LoggedWrites,
+} from '../../../src/replication/replica/write-history.ts';
 import type {
   Hint,
   HintClaim,
   HintCount,
   HintRemoval,
   NewHint,
-} from '../../../src/replica/hint-store.ts';
+} from '../../../src/replication/replica/hint-store.ts';
 import type { Process } from './process.ts';
 import type { Lane } from './network.ts';
 import { IdentityClient } from './identity-client.ts';

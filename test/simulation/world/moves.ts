@@ -1,12 +1,12 @@
-import { seatOf, type Member } from '../../../src/placement/membership.ts';
-import type { Random } from '../../../src/runtime/random.ts';
-import { freeSeat } from '../../../src/topology/plan.ts';
+import { seatOf, type Member } from '../../../src/replication/placement/membership.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
+import { freeSeat } from '../../../src/data/topology/plan.ts';
 import {
   startChange,
   cancelChange,
   setPaused,
   type TopologyRecord,
-} from '../../../src/topology/record.ts';
+} from '../../../src/data/topology/record.ts';
 import type { World } from './world.ts';
 
 /** Time limit for a topology change to finish after the faults end. */

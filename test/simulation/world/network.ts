@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/runtime/random.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
 
 /** Network conditions. Probabilities apply per message and direction. */
 export interface NetworkConditions {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/runtime/clock.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import type { Schedule } from './schedule.ts';
 
 /** 2026-01-01, the start time of every unskewed wall clock. */

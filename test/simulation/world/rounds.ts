@@ -1,4 +1,9 @@
-import { ballotOf, registerOf, visibleVersions, type Cell } from '../../../src/causality/cell.ts';
+import {
+  ballotOf,
+  registerOf,
+  visibleVersions,
+  type Cell,
+} from '../../../src/replication/causality/cell.ts';
 
 interface Round {
   /** Values returned with the round's promises. */

@@ -1,6 +1,6 @@
 import type { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { MemorySnapshot } from '../../support/memory-replica/memory-rows.ts';
-import type { Random } from '../../../src/runtime/random.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
 import type { Process } from './process.ts';
 import type { Schedule } from './schedule.ts';
 import type { Standby } from './standby.ts';

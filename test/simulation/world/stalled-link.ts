@@ -1,5 +1,10 @@
-import type { CollectOptions } from '../../../src/replica/digest-source.ts';
-import type { CallOptions, CellRef, PrepareResult, Replica } from '../../../src/replica/replica.ts';
+import type { CollectOptions } from '../../../src/replication/replica/digest-source.ts';
+import type {
+  CallOptions,
+  CellRef,
+  PrepareResult,
+  Replica,
+} from '../../../src/replication/replica/replica.ts';
 import { PassingLink } from '../controls/links.ts';
 
 /** The fraction of steps that stall during faults, and for how long at most. */

@@ -1,4 +1,4 @@
-import type { Cell } from '../../../src/causality/cell.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
 import {
   ReadOnlyError,
   ReplicaError,
@@ -7,7 +7,7 @@ import {
   type PrepareResult,
   type Replica,
   type StoredCell,
-} from '../../../src/replica/replica.ts';
+} from '../../../src/replication/replica/replica.ts';
 
 import type { Defects } from '../controls/defects.ts';
 import type { Lane, Network } from './network.ts';

@@ -2,14 +2,14 @@ import {
   keyspaceDefaults,
   type Keyspace,
   type KeyspaceSettings,
-} from '../../../src/service/keyspaces/keyspace.ts';
-import type { Cell } from '../../../src/causality/cell.ts';
-import { policies } from '../../../src/service/policies.ts';
-import type { PlacedKey } from '../../../src/coordinator/plan.ts';
-import type { StoreOptions } from '../../../src/assembly/store.ts';
+} from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
+import { policies } from '../../../src/data/metadata/policies.ts';
+import type { PlacedKey } from '../../../src/replication/coordinator/plan.ts';
+import type { StoreOptions } from '../../../src/app/assembly/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
-import type { CellRef, Replica } from '../../../src/replica/replica.ts';
-import { seededRandom, type Random } from '../../../src/runtime/random.ts';
+import type { CellRef, Replica } from '../../../src/replication/replica/replica.ts';
+import { seededRandom, type Random } from '../../../src/base/runtime/random.ts';
 import type { Defects } from '../controls/defects.ts';
 import { History } from '../history.ts';
 import { Gateway, type FeedOptions } from './gateway.ts';

@@ -1,4 +1,4 @@
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import {
   activityOf,
   applicationCheckers,

@@ -1,4 +1,4 @@
-import { seededRandom } from '../../../src/runtime/random.ts';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
 import { runChecker, type Verdict } from '../checks.ts';
 import { repeat, type RoundContext } from '../client.ts';
 import { createIndex, createKeyspace } from '../keyspaces.ts';

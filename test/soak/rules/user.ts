@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/runtime/random.ts';
+import type { Random } from '../../../src/base/runtime/random.ts';
 import { pick } from '../../simulation/workloads/indexes/data.ts';
 import { faultCodes, type Failure } from '../../simulation/workloads/indexes/driver.ts';
 import { pause, type RoundContext } from '../client.ts';

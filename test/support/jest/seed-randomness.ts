@@ -5,7 +5,7 @@
 import { relative } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect } from '@jest/globals';
-import { seededRandom, systemRandom } from '../../../src/runtime/random.ts';
+import { seededRandom, systemRandom } from '../../../src/base/runtime/random.ts';
 import { runSeed } from '../seed.ts';
 
 const file = relative(process.cwd(), expect.getState().testPath ?? '');

@@ -1,7 +1,11 @@
-import { barrierLimits, type Barrier, type CellSource } from '../../../src/replica/barrier.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
-import { ReplicaError, type CallOptions } from '../../../src/replica/replica.ts';
-import type { Clock } from '../../../src/runtime/clock.ts';
+import {
+  barrierLimits,
+  type Barrier,
+  type CellSource,
+} from '../../../src/replication/replica/barrier.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
+import { ReplicaError, type CallOptions } from '../../../src/replication/replica/replica.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import { listKeyDigests } from './memory-digests.ts';
 import { stored, type MemoryRow, type MemorySnapshot } from './memory-rows.ts';
 

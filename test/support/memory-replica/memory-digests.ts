@@ -1,15 +1,15 @@
-import { ballotOf, emptyCell, registerOf } from '../../../src/causality/cell.ts';
-import { digestOf } from '../../../src/causality/cell-codec.ts';
-import { deletedAtMs } from '../../../src/causality/deleted-at.ts';
-import { compareKeys } from '../../../src/placement/key-order.ts';
-import { tokenOf } from '../../../src/placement/token.ts';
+import { ballotOf, emptyCell, registerOf } from '../../../src/replication/causality/cell.ts';
+import { digestOf } from '../../../src/replication/causality/cell-codec.ts';
+import { deletedAtMs } from '../../../src/replication/causality/deleted-at.ts';
+import { compareKeys } from '../../../src/replication/placement/key-order.ts';
+import { tokenOf } from '../../../src/replication/placement/token.ts';
 import {
   bucketOf,
   emptyBucket,
   withRow,
   type BucketDigest,
   type TokenRange,
-} from '../../../src/replica/buckets.ts';
+} from '../../../src/replication/replica/buckets.ts';
 import type {
   BucketRequest,
   CollectOptions,
@@ -20,8 +20,8 @@ import type {
   KeyRequest,
   RepairClaim,
   RepairProgress,
-} from '../../../src/replica/digest-source.ts';
-import { refName, type CellRef } from '../../../src/replica/cell-ref.ts';
+} from '../../../src/replication/replica/digest-source.ts';
+import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import type { MemoryRow } from './memory-rows.ts';
 
 /** Implements `DigestSource.bucketDigests`. */

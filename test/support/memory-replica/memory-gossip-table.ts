@@ -1,10 +1,10 @@
-import type { Clock } from '../../../src/runtime/clock.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import type {
   GossipRow,
   GossipRequest,
   SizePage,
   GossipTable,
-} from '../../../src/replica/gossip-table.ts';
+} from '../../../src/replication/replica/gossip-table.ts';
 
 /** In-memory implementation for tests. It stores no cells, so `sizes` is always empty. */
 export class MemoryGossipTable implements GossipTable {

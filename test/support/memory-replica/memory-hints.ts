@@ -1,5 +1,5 @@
-import { digestOf, encodeCell } from '../../../src/causality/cell-codec.ts';
-import type { Clock } from '../../../src/runtime/clock.ts';
+import { digestOf, encodeCell } from '../../../src/replication/causality/cell-codec.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import {
   hintKey,
   type Hint,
@@ -7,8 +7,8 @@ import {
   type HintCount,
   type HintRemoval,
   type NewHint,
-} from '../../../src/replica/hint-store.ts';
-import { refName, type CellRef } from '../../../src/replica/cell-ref.ts';
+} from '../../../src/replication/replica/hint-store.ts';
+import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
 
 interface StoredHint {
   readonly hint: Hint;

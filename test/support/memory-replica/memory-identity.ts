@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/runtime/clock.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
 import {
   newerObservation,
   type BootstrapPromise,
@@ -10,7 +10,7 @@ import {
   type MemberStatus,
   type StatusChange,
   type Observation,
-} from '../../../src/replica/identity.ts';
+} from '../../../src/replication/replica/identity.ts';
 
 /** The identity state that a real database stores on disk. */
 export interface IdentityState {

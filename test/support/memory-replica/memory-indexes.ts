@@ -1,16 +1,16 @@
-import { digestOf, storedBytes } from '../../../src/causality/cell-codec.ts';
-import { emptyCatalog, type IndexCatalog } from '../../../src/indexing/definition.ts';
-import { isOverflowTerm, positionOf } from '../../../src/indexing/terms.ts';
-import { compareKeys } from '../../../src/placement/key-order.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
+import { digestOf, storedBytes } from '../../../src/replication/causality/cell-codec.ts';
+import { emptyCatalog, type IndexCatalog } from '../../../src/replication/indexing/definition.ts';
+import { isOverflowTerm, positionOf } from '../../../src/replication/indexing/terms.ts';
+import { compareKeys } from '../../../src/replication/placement/key-order.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
 import type {
   BackfillBatch,
   IndexState,
   StoredKeyspace,
   TermPage,
   TermPageRequest,
-} from '../../../src/replica/index-store.ts';
-import type { ScanPage, ScanRequest } from '../../../src/replica/replica.ts';
+} from '../../../src/replication/replica/index-store.ts';
+import type { ScanPage, ScanRequest } from '../../../src/replication/replica/replica.ts';
 import { isInBounds, rowsInRange, toPage, type MemoryRow } from './memory-rows.ts';
 
 const noIndexes: IndexState = { catalog: emptyCatalog, ready: [], backfill: undefined };

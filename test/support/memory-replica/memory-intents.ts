@@ -1,8 +1,11 @@
-import { intentOf } from '../../../src/causality/cell.ts';
-import { compareKeys } from '../../../src/placement/key-order.ts';
-import { tokenOf } from '../../../src/placement/token.ts';
-import { refName, type CellRef } from '../../../src/replica/cell-ref.ts';
-import type { IntentRequest, ListedIntent } from '../../../src/replica/intent-source.ts';
+import { intentOf } from '../../../src/replication/causality/cell.ts';
+import { compareKeys } from '../../../src/replication/placement/key-order.ts';
+import { tokenOf } from '../../../src/replication/placement/token.ts';
+import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
+import type {
+  IntentRequest,
+  ListedIntent,
+} from '../../../src/replication/replica/intent-source.ts';
 import type { MemoryRow } from './memory-rows.ts';
 
 /** Implements `IntentSource.listIntents`. */

@@ -1,17 +1,21 @@
-import { ballotOf, emptyCell } from '../../../src/causality/cell.ts';
-import type { Clock } from '../../../src/runtime/clock.ts';
-import { withPromiseFloor, mayAdvance, mayPromise } from '../../../src/paxos/acceptor.ts';
+import { ballotOf, emptyCell } from '../../../src/replication/causality/cell.ts';
+import type { Clock } from '../../../src/base/runtime/clock.ts';
+import {
+  withPromiseFloor,
+  mayAdvance,
+  mayPromise,
+} from '../../../src/replication/paxos/acceptor.ts';
 import type {
   Hint,
   HintClaim,
   HintCount,
   HintRemoval,
   NewHint,
-} from '../../../src/replica/hint-store.ts';
-import type { Barrier } from '../../../src/replica/barrier.ts';
+} from '../../../src/replication/replica/hint-store.ts';
+import type { Barrier } from '../../../src/replication/replica/barrier.ts';
 import { MemoryBarriers } from './memory-barriers.ts';
 import { MemoryHints } from './memory-hints.ts';
-import type { BucketDigest } from '../../../src/replica/buckets.ts';
+import type { BucketDigest } from '../../../src/replication/replica/buckets.ts';
 import type {
   BucketRequest,
   CollectOptions,
@@ -21,9 +25,9 @@ import type {
   KeyRequest,
   RepairClaim,
   RepairProgress,
-} from '../../../src/replica/digest-source.ts';
-import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
+} from '../../../src/replication/replica/digest-source.ts';
+import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
 import {
   computeBucketDigests,
   findTombstones,
@@ -32,10 +36,10 @@ import {
   purgeRow,
 } from './memory-digests.ts';
 import { MemoryIdentity } from './memory-identity.ts';
-import { isLockChange } from '../../../src/transactions/lock-changes.ts';
+import { isLockChange } from '../../../src/replication/transactions/lock-changes.ts';
 import { findIntents } from './memory-intents.ts';
 import { MemoryIndexes } from './memory-indexes.ts';
-import type { IndexCatalog } from '../../../src/indexing/definition.ts';
+import type { IndexCatalog } from '../../../src/replication/indexing/definition.ts';
 import type {
   BackfillBatch,
   EntryCountRequest,
@@ -43,7 +47,7 @@ import type {
   StoredKeyspace,
   TermPage,
   TermPageRequest,
-} from '../../../src/replica/index-store.ts';
+} from '../../../src/replication/replica/index-store.ts';
 import { findDeadCells, retireRow } from './memory-retirement.ts';
 import {
   toBriefCell,
@@ -58,11 +62,15 @@ import {
   type MemorySnapshot,
   type MemoryRow,
 } from './memory-rows.ts';
-import type { ReplicaIdentity } from '../../../src/replica/identity.ts';
-import type { CopiedRows, CopyInOptions, CopyRequest } from '../../../src/replica/row-copy.ts';
+import type { ReplicaIdentity } from '../../../src/replication/replica/identity.ts';
+import type {
+  CopiedRows,
+  CopyInOptions,
+  CopyRequest,
+} from '../../../src/replication/replica/row-copy.ts';
 import { importRows, exportRows } from './memory-row-copy.ts';
-import type { DeadCell, DeadCellRequest } from '../../../src/replica/retirement.ts';
-import { isEpochFenced } from '../../../src/replica/topology-fence.ts';
+import type { DeadCell, DeadCellRequest } from '../../../src/replication/replica/retirement.ts';
+import { isEpochFenced } from '../../../src/replication/replica/topology-fence.ts';
 import {
   ReplicaError,
   IndexNotReadyError,
@@ -80,12 +88,12 @@ import {
   type StoredCell,
   type SwapRequest,
   type SwapResult,
-} from '../../../src/replica/replica.ts';
+} from '../../../src/replication/replica/replica.ts';
 import {
   loggedVersions,
   type HistoryRequest,
   type LoggedWrites,
-} from '../../../src/replica/write-history.ts';
+} from '../../../src/replication/replica/write-history.ts';
 
 export interface MemoryReplicaOptions {
   readonly id: string;

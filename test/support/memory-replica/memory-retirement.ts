@@ -1,12 +1,12 @@
-import { digestOf } from '../../../src/causality/cell-codec.ts';
-import { deletedAtMs } from '../../../src/causality/deleted-at.ts';
-import { hasPendingResolution } from '../../../src/causality/outcomes.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
+import { digestOf } from '../../../src/replication/causality/cell-codec.ts';
+import { deletedAtMs } from '../../../src/replication/causality/deleted-at.ts';
+import { hasPendingResolution } from '../../../src/replication/causality/outcomes.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
 import {
   compareDeadCells,
   type DeadCell,
   type DeadCellRequest,
-} from '../../../src/replica/retirement.ts';
+} from '../../../src/replication/replica/retirement.ts';
 import type { MemoryChange, MemoryRow } from './memory-rows.ts';
 
 /** Implements `Retirement.listDeadCells`. */

@@ -1,7 +1,7 @@
-import { ballotOf, emptyCell } from '../../../src/causality/cell.ts';
-import { storedBytes } from '../../../src/causality/cell-codec.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
-import type { CopiedRows, CopyRequest } from '../../../src/replica/row-copy.ts';
+import { ballotOf, emptyCell } from '../../../src/replication/causality/cell.ts';
+import { storedBytes } from '../../../src/replication/causality/cell-codec.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
+import type { CopiedRows, CopyRequest } from '../../../src/replication/replica/row-copy.ts';
 import { listKeyDigests } from './memory-digests.ts';
 import type { MemoryRow } from './memory-rows.ts';
 

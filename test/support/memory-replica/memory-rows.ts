@@ -1,12 +1,16 @@
 import { hash } from 'node:crypto';
-import { emptyCell, type Cell } from '../../../src/causality/cell.ts';
-import { digestOf, encodeCell, storedBytes } from '../../../src/causality/cell-codec.ts';
-import { compareKeys } from '../../../src/placement/key-order.ts';
+import { emptyCell, type Cell } from '../../../src/replication/causality/cell.ts';
+import {
+  digestOf,
+  encodeCell,
+  storedBytes,
+} from '../../../src/replication/causality/cell-codec.ts';
+import { compareKeys } from '../../../src/replication/placement/key-order.ts';
 import type { IdentityState } from './memory-identity.ts';
-import { refName } from '../../../src/replica/cell-ref.ts';
-import type { PollRequest, PollResult } from '../../../src/replica/change-poller.ts';
-import type { ChangePosition } from '../../../src/replica/change-source.ts';
-import type { IndexState } from '../../../src/replica/index-store.ts';
+import { refName } from '../../../src/replication/replica/cell-ref.ts';
+import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
+import type { ChangePosition } from '../../../src/replication/replica/change-source.ts';
+import type { IndexState } from '../../../src/replication/replica/index-store.ts';
 import {
   largeCellBytes,
   type BriefCell,
@@ -15,7 +19,7 @@ import {
   type ScanPage,
   type ScanRequest,
   type StoredCell,
-} from '../../../src/replica/replica.ts';
+} from '../../../src/replication/replica/replica.ts';
 
 export interface MemoryRow {
   readonly ref: CellRef;

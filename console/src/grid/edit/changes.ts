@@ -1,7 +1,7 @@
-import { memberSpans, memberTexts, rootSource } from '../../../../src/json/source.ts';
-import { objectText } from '../../../../src/json/tree.ts';
+import { memberSpans, memberTexts, rootSource } from '../../../../src/base/json/source.ts';
+import { objectText } from '../../../../src/base/json/tree.ts';
 import type { StateFragment } from '../../api/operations.generated.ts';
-import { namesIn } from '../../../../src/json/pointer.ts';
+import { namesIn } from '../../../../src/base/json/pointer.ts';
 import { isObject, isSameJson, versionsOf } from '../../data/versions.ts';
 import { valueAt } from '../rows.ts';
 

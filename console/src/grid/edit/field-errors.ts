@@ -1,7 +1,7 @@
 import type { RequestError } from '../../api/client.ts';
-import { childPath, namesIn } from '../../../../src/json/pointer.ts';
+import { childPath, namesIn } from '../../../../src/base/json/pointer.ts';
 import type { Source } from '../source.ts';
-import { currentName } from '../../../../src/models/current-names.ts';
+import { currentName } from '../../../../src/data/models/current-names.ts';
 
 /** An entry of an error's `extensions.fields`. */
 interface FieldError {

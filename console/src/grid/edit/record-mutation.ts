@@ -1,8 +1,8 @@
-import { memberTexts } from '../../../../src/json/source.ts';
-import { differenceOf, isCountable } from '../../../../src/merging/decimal.ts';
-import { elementsOf, objectText } from '../../../../src/json/tree.ts';
-import type { Field } from '../../../../src/models/model.ts';
-import { rootFields, typesOf } from '../../../../src/models/names.ts';
+import { memberTexts } from '../../../../src/base/json/source.ts';
+import { differenceOf, isCountable } from '../../../../src/replication/merging/decimal.ts';
+import { elementsOf, objectText } from '../../../../src/base/json/tree.ts';
+import type { Field } from '../../../../src/data/models/model.ts';
+import { rootFields, typesOf } from '../../../../src/data/models/names.ts';
 import { RequestError } from '../../api/client.ts';
 import { TypedDocumentString, type StateFragment } from '../../api/operations.generated.ts';
 import type { RecordMutation } from '../../data/key-writer.ts';
@@ -10,7 +10,7 @@ import { versionsOf } from '../../data/versions.ts';
 import { valueAt } from '../rows.ts';
 import type { Source } from '../source.ts';
 import { applyChanges, type Changes } from './changes.ts';
-import { currentName, objectWithCurrentNames } from '../../../../src/models/current-names.ts';
+import { currentName, objectWithCurrentNames } from '../../../../src/data/models/current-names.ts';
 
 type Model = NonNullable<Source['model']>;
 

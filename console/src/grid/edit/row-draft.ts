@@ -1,4 +1,4 @@
-import { childPath } from '../../../../src/json/pointer.ts';
+import { childPath } from '../../../../src/base/json/pointer.ts';
 import { cellOf, readOnlyReason, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import type { Changes } from './changes.ts';

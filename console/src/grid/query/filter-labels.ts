@@ -1,4 +1,4 @@
-import { elementTexts } from '../../../../src/json/source.ts';
+import { elementTexts } from '../../../../src/base/json/source.ts';
 import { plainText } from '../../data/drafts.ts';
 import { indexLabel, shortTime, type Column } from '../columns.ts';
 import { isJsonList, takesList, type Filter, type Operator } from './grid-query.ts';

@@ -1,11 +1,11 @@
-import { operatorsOf } from '../../../../src/graphql/models/queries/fields.ts';
-import { namedTypeOf } from '../../../../src/models/field-types.ts';
-import type { Field, RecordShape } from '../../../../src/models/model.ts';
-import { nameBeside } from '../../../../src/models/names.ts';
+import { operatorsOf } from '../../../../src/api/graphql/models/queries/fields.ts';
+import { namedTypeOf } from '../../../../src/data/models/field-types.ts';
+import type { Field, RecordShape } from '../../../../src/data/models/model.ts';
+import { nameBeside } from '../../../../src/data/models/names.ts';
 import { parseScalar } from '../../data/conditions.ts';
 import { editorOfType, parseDraft, type Editor } from '../../data/drafts.ts';
 import { operators, type Operator } from './grid-query.ts';
-import { currentName } from '../../../../src/models/current-names.ts';
+import { currentName } from '../../../../src/data/models/current-names.ts';
 
 /** A field of a model, or of a type that is embedded in it, as filters and the sort order see it. */
 export interface ModelField {

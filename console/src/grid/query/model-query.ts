@@ -1,6 +1,6 @@
-import { elementTexts } from '../../../../src/json/source.ts';
-import { namedTypeOf } from '../../../../src/models/field-types.ts';
-import { nameBeside, rootFields } from '../../../../src/models/names.ts';
+import { elementTexts } from '../../../../src/base/json/source.ts';
+import { namedTypeOf } from '../../../../src/data/models/field-types.ts';
+import { nameBeside, rootFields } from '../../../../src/data/models/names.ts';
 import type { ModelOperations, Operation } from '../../data/model-page.ts';
 import type { Source } from '../source.ts';
 import { isJsonList, takesList, takesText, type Filter, type GridQuery } from './grid-query.ts';

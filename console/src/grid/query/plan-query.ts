@@ -1,4 +1,4 @@
-import { namesIn } from '../../../../src/json/pointer.ts';
+import { namesIn } from '../../../../src/base/json/pointer.ts';
 import type { Index } from '../../api/models.ts';
 import { findProblems, parseScalar, toSelection, type Conditions } from '../../data/conditions.ts';
 import type { Operation } from '../../data/model-page.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { restoreRecords } from '../../../../src/cli/backup/restore.ts';
+import { restoreRecords } from '../../../../src/app/cli/backup/restore.ts';
 import { connect } from '../../../graphql/models/push/support.ts';
 import { unsweptBank } from '../../../service/transactions/storage-support.ts';
 import { put, stall } from '../../../service/transactions/support.ts';

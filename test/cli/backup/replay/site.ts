@@ -1,11 +1,11 @@
-import { openRecords } from '../../../../src/assembly/tenancy.ts';
-import { decodeCell } from '../../../../src/causality/cell-codec.ts';
-import { visibleVersions } from '../../../../src/causality/cell.ts';
-import { backupRecords } from '../../../../src/cli/backup/backup.ts';
-import { replay } from '../../../../src/cli/backup/replay/replay.ts';
-import { ReplicaError } from '../../../../src/replica/replica.ts';
-import { MarkLog } from '../../../../src/service/marks/mark-log.ts';
-import { Marker } from '../../../../src/service/marks/marker.ts';
+import { openRecords } from '../../../../src/app/assembly/tenancy.ts';
+import { decodeCell } from '../../../../src/replication/causality/cell-codec.ts';
+import { visibleVersions } from '../../../../src/replication/causality/cell.ts';
+import { backupRecords } from '../../../../src/app/cli/backup/backup.ts';
+import { replay } from '../../../../src/app/cli/backup/replay/replay.ts';
+import { ReplicaError } from '../../../../src/replication/replica/replica.ts';
+import { MarkLog } from '../../../../src/data/cuts/mark-log.ts';
+import { Marker } from '../../../../src/data/cuts/marker.ts';
 import { Bench } from '../../../support/bench.ts';
 
 const pageRows = 50;

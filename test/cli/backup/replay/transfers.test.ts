@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { seededRandom } from '../../../../src/runtime/random.ts';
+import { seededRandom } from '../../../../src/base/runtime/random.ts';
 import { at, consensusOnly, equals, put, valueOf } from '../../../service/transactions/support.ts';
 import { Bench, me } from '../../../support/bench.ts';
 import { openSite, valuesIn } from './site.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { findMissingPath } from '../../../../src/graphql/models/evolution/data-checks.ts';
-import { planPush } from '../../../../src/graphql/models/evolution/plan-push.ts';
-import { boardSchema, compile } from '../compile/support.ts';
+import { findMissingPath } from '../../../../src/api/graphql/models/evolution/data-checks.ts';
+import { planPush } from '../../../../src/api/graphql/models/evolution/plan-push.ts';
+import { boardSchema, compile } from '../../../compiler/support.ts';
 
 const task = (fields: string, head = '@model') =>
   `type Task ${head} { id: ID! title: String ${fields} }`;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { openRecords } from '../../../../src/assembly/tenancy.ts';
-import { backupRecords } from '../../../../src/cli/backup/backup.ts';
-import { restoreRecords } from '../../../../src/cli/backup/restore.ts';
-import { StoreError } from '../../../../src/errors.ts';
-import { ReplicaError } from '../../../../src/replica/replica.ts';
+import { openRecords } from '../../../../src/app/assembly/tenancy.ts';
+import { backupRecords } from '../../../../src/app/cli/backup/backup.ts';
+import { restoreRecords } from '../../../../src/app/cli/backup/restore.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { ReplicaError } from '../../../../src/replication/replica/replica.ts';
 import { RegionBench } from '../../../support/region-bench.ts';
 import { admin, connect, failure } from './support.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { openSchemas } from '../../../../src/assembly/schemas.ts';
-import { StoreError } from '../../../../src/errors.ts';
+import { openSchemas } from '../../../../src/app/assembly/schemas.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
 import { admin, failure, withGateways } from './support.ts';
 
 const file = (nth, more = '') => `type Task @model { id: ID! a: Int } ${more} # ${nth}`;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { openSchemas } from '../../../../src/assembly/schemas.ts';
-import { withSchemas } from '../../../../src/cli/backup/backup-schemas.ts';
-import { formatStatus } from '../../../../src/cli/maintenance/status.ts';
-import { StoreError } from '../../../../src/errors.ts';
-import { toSettings } from '../../../../src/service/keyspaces/keyspace.ts';
+import { openSchemas } from '../../../../src/app/assembly/schemas.ts';
+import { withSchemas } from '../../../../src/app/cli/backup/backup-schemas.ts';
+import { formatStatus } from '../../../../src/app/cli/maintenance/status.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { toSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
 import { simulated } from '../../../feed/simulated.ts';
 import { checkPushes } from '../../../simulation/checkers/pushes.ts';
 import { pushControls, withoutFencing } from '../../../simulation/controls/pushes.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { createModelSchema } from '../../../../src/graphql/models/model-schema.ts';
+import { createModelSchema } from '../../../../src/api/graphql/models/model-schema.ts';
 import { baseSchema, clientOf, compile, servicesOf, user } from '../support.ts';
 import { admin, failure, withGateways } from './support.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { openSchemas } from '../../../../src/assembly/schemas.ts';
-import { openTenancy } from '../../../../src/assembly/tenancy.ts';
-import { StoreError } from '../../../../src/errors.ts';
-import { SchemaDirectory } from '../../../../src/service/schemas/schema-directory.ts';
-import { findDuplicates } from '../../../../src/service/schemas/stored-data.ts';
+import { openSchemas } from '../../../../src/app/assembly/schemas.ts';
+import { openTenancy } from '../../../../src/app/assembly/tenancy.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { SchemaDirectory } from '../../../../src/data/schemas/pushes/schema-directory.ts';
+import { findDuplicates } from '../../../../src/data/service/records/stored-data.ts';
 import { failure, withGateways } from './support.ts';
 
 const models = (field = '') =>

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { openSchemas } from '../../../../src/assembly/schemas.ts';
-import { compileSchema } from '../../../../src/graphql/models/compile/compile-schema.ts';
-import { createModelSchema } from '../../../../src/graphql/models/model-schema.ts';
-import { reviewSchema } from '../../../../src/graphql/models/push/review.ts';
-import { apiShapeOf, memberName } from '../../../../src/models/aliases.ts';
+import { openSchemas } from '../../../../src/app/assembly/schemas.ts';
+import { compileSchema } from '../../../../src/api/compiler/compile-schema.ts';
+import { createModelSchema } from '../../../../src/api/graphql/models/model-schema.ts';
+import { reviewSchema } from '../../../../src/api/graphql/models/push/review.ts';
+import { apiShapeOf, memberName } from '../../../../src/data/models/aliases.ts';
 import { baseSchema, clientOf, compile, servicesOf, user } from '../support.ts';
 import { admin, withGateways } from './support.ts';
 

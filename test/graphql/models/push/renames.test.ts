@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { compileSchema } from '../../../../src/graphql/models/compile/compile-schema.ts';
-import { servedApi } from '../../../../src/graphql/models/endpoints/served-api.ts';
-import { createModelSchema } from '../../../../src/graphql/models/model-schema.ts';
-import { reviewSchema } from '../../../../src/graphql/models/push/review.ts';
-import { apiShapeOf, memberName } from '../../../../src/models/aliases.ts';
-import { usesModelEvolution } from '../../../../src/service/keyspaces/settings-fence.ts';
+import { compileSchema } from '../../../../src/api/compiler/compile-schema.ts';
+import { servedApi } from '../../../../src/api/graphql/models/endpoints/served-api.ts';
+import { createModelSchema } from '../../../../src/api/graphql/models/model-schema.ts';
+import { reviewSchema } from '../../../../src/api/graphql/models/push/review.ts';
+import { apiShapeOf, memberName } from '../../../../src/data/models/aliases.ts';
+import { usesModelEvolution } from '../../../../src/data/metadata/keyspaces/settings-fence.ts';
 import { baseSchema, clientOf, compile, servicesOf, user } from '../support.ts';
 import { withGateways } from './support.ts';
 

@@ -1,12 +1,12 @@
 import { execute, parse } from 'graphql';
-import { assembleSchemas } from '../../../../src/assembly/schemas.ts';
-import { AuditLog } from '../../../../src/audit/audit-log.ts';
-import { stringifyResult } from '../../../../src/json/raw.ts';
-import { createRequestContext } from '../../../../src/graphql/request-context.ts';
-import { createExecutableSchema } from '../../../../src/graphql/schema.ts';
-import { Admission } from '../../../../src/quotas/admission.ts';
-import { pushQuotaCheck } from '../../../../src/quotas/push-quota.ts';
-import { SystemLog } from '../../../../src/service/system/system-log.ts';
+import { assembleSchemas } from '../../../../src/app/assembly/schemas.ts';
+import { AuditLog } from '../../../../src/security/audit/audit-log.ts';
+import { stringifyResult } from '../../../../src/base/json/raw.ts';
+import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
+import { createExecutableSchema } from '../../../../src/api/graphql/schema.ts';
+import { Admission } from '../../../../src/security/quotas/admission.ts';
+import { pushQuotaCheck } from '../../../../src/security/quotas/push-quota.ts';
+import { SystemLog } from '../../../../src/data/metadata/system/system-log.ts';
 import { simulated } from '../../../feed/simulated.ts';
 
 const schema = createExecutableSchema();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { formatResult } from '../../../../src/cli/schema/format.ts';
-import { targetFor } from '../../../../src/service/schemas/model-state.ts';
-import { planWrites } from '../../../../src/service/schemas/write-plan.ts';
+import { formatResult } from '../../../../src/app/cli/schema/format.ts';
+import { targetFor } from '../../../../src/data/schemas/pushes/model-state.ts';
+import { planWrites } from '../../../../src/data/schemas/pushes/write-plan.ts';
 import { admin, compile, user, withModels } from '../support.ts';
 import { withGateways } from './support.ts';
 

@@ -1,4 +1,4 @@
-import { createQueryRunner } from '../../../../src/graphql/models/queries/runner.ts';
+import { createQueryRunner } from '../../../../src/api/query-runner/runner.ts';
 import { and, orderOf } from '../../../queries/filters.ts';
 import { admin, withModels } from '../support.ts';
 

@@ -1,9 +1,12 @@
 import fc from 'fast-check';
-import { StoreError } from '../../../../src/errors.ts';
-import { matches } from '../../../../src/queries/matches.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { matches } from '../../../../src/data/queries/matches.ts';
 import * as f from '../../../queries/filters.ts';
 import { runSeed as seed } from '../../../support/seed.ts';
-import { defaultBudgetLimits, GatewayBudget } from '../../../../src/quotas/gateway-budget.ts';
+import {
+  defaultBudgetLimits,
+  GatewayBudget,
+} from '../../../../src/security/quotas/gateway-budget.ts';
 import { admin, user, withModels } from '../support.ts';
 import { idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { StoreError } from '../../../../src/errors.ts';
-import { toRecord } from '../../../../src/graphql/models/record.ts';
-import { toEntry } from '../../../../src/service/entry.ts';
-import { verifySession } from '../../../../src/service/sessions/session-token.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { toRecord } from '../../../../src/api/query-runner/record.ts';
+import { toEntry } from '../../../../src/data/service/entry.ts';
+import { verifySession } from '../../../../src/data/service/sessions/session-token.ts';
 import { admin, user } from '../support.ts';
 import { task, withBoard } from './board.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { createTenantStore } from '../../../../src/graphql/extensions/store/tenant-store.ts';
+import { createTenantStore } from '../../../../src/api/graphql/extensions/store/tenant-store.ts';
 import { admin, user, withModels } from '../support.ts';
 
 const sdl = `

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { EventQueue } from '../../../../src/feed/subscription/event-queue.ts';
-import { seededRandom } from '../../../../src/runtime/random.ts';
+import { EventQueue } from '../../../../src/data/feed/subscription/event-queue.ts';
+import { seededRandom } from '../../../../src/base/runtime/random.ts';
 import { admin, compile, servicesOf, user } from '../support.ts';
 import { sdl, task, withTasks } from './live-filters.ts';
 

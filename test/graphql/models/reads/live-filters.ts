@@ -1,5 +1,5 @@
 import { parse, subscribe } from 'graphql';
-import { createRequestContext } from '../../../../src/graphql/request-context.ts';
+import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { admin, withModels } from '../support.ts';
 
 export const sdl = `

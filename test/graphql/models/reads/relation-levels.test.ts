@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { Mirrors } from '../../../../src/assembly/mirrors.ts';
-import { createModelSchema } from '../../../../src/graphql/models/model-schema.ts';
-import { targetFor } from '../../../../src/service/schemas/model-state.ts';
+import { Mirrors } from '../../../../src/app/assembly/mirrors.ts';
+import { createModelSchema } from '../../../../src/api/graphql/models/model-schema.ts';
+import { targetFor } from '../../../../src/data/schemas/pushes/model-state.ts';
 import { me } from '../../../support/bench.ts';
 import { RegionBench } from '../../../support/region-bench.ts';
 import { admin, baseSchema, clientOf, compile, servicesOf, user, withModels } from '../support.ts';

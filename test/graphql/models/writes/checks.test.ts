@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { createQuorateContext } from '../../../../src/graphql/extensions/context.ts';
-import { createRequestContext } from '../../../../src/graphql/request-context.ts';
-import { checkEdits } from '../../../../src/models/validation/check-edits.ts';
-import { findFieldErrors } from '../../../../src/models/validation/field-checker.ts';
+import { createQuorateContext } from '../../../../src/api/graphql/extensions/context.ts';
+import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
+import { checkEdits } from '../../../../src/data/models/validation/check-edits.ts';
+import { findFieldErrors } from '../../../../src/data/models/validation/field-checker.ts';
 import { edit } from '../../../models/validation/shape.ts';
 import { admin, compile, user, withModels } from '../support.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { registerOf } from '../../../../src/causality/cell.ts';
-import { markChosen } from '../../../../src/coordinator/consensus/chosen-marker.ts';
+import { registerOf } from '../../../../src/replication/causality/cell.ts';
+import { markChosen } from '../../../../src/replication/coordinator/consensus/chosen-marker.ts';
 import { admin, user, withModels } from '../support.ts';
 
 const sdl = `

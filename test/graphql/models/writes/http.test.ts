@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from '@jest/globals';
-import { keyspaceFor } from '../../../../src/models/model-keyspace.ts';
+import { keyspaceFor } from '../../../../src/data/models/model-keyspace.ts';
 import { pushedSchema, startModels } from '../../../gateway/models/support.ts';
 import { openOverMemory } from '../../../support/over-memory.ts';
 

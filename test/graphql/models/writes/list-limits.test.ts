@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { defaultIndexBuildSettings } from '../../../../src/service/indexes/index-builder.ts';
-import { IndexManager } from '../../../../src/service/indexes/index-manager.ts';
+import { defaultIndexBuildSettings } from '../../../../src/data/service/indexes/index-builder.ts';
+import { IndexManager } from '../../../../src/data/service/indexes/index-manager.ts';
 import { simulated } from '../../../feed/simulated.ts';
 import { connect, failure, withGateways } from '../push/support.ts';
 import { admin, user, withModels } from '../support.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { createQuorateContext } from '../../../../src/graphql/extensions/context.ts';
-import { createRequestContext } from '../../../../src/graphql/request-context.ts';
+import { createQuorateContext } from '../../../../src/api/graphql/extensions/context.ts';
+import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { admin, user, withModels } from '../support.ts';
 
 const writer = { ...admin, role: 'WRITER' };

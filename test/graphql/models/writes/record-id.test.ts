@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
-import { parseExact } from '../../../../src/graphql/extensions/store/json.ts';
-import { hasGeneratedForm } from '../../../../src/models/protected-fields.ts';
+import { parseExact } from '../../../../src/base/json/exact-values.ts';
+import { hasGeneratedForm } from '../../../../src/data/models/protected-fields.ts';
 import { admin, user, withModels } from '../support.ts';
 
 /** The client's tests use the same vectors. */

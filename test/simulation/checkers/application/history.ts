@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 
 export const modelNames = ['Board', 'Task', 'Comment', 'Pin'] as const;
 export type ModelName = (typeof modelNames)[number];

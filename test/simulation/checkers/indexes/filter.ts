@@ -1,4 +1,4 @@
-// A plain filter and sort order for index queries. It must not use src/indexing, which is the code under test.
+// A plain filter and sort order for index queries. It must not use src/replication/indexing, which is the code under test.
 
 export type Scalar = null | boolean | number | string;
 export type Document = Readonly<Record<string, Scalar | readonly Scalar[] | undefined>>;

@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import type { Document, Query, Row, Scalar } from './filter.ts';
 
 /** Times are readings of `History.tick`, in nanoseconds. */

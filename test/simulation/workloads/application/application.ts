@@ -1,5 +1,5 @@
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { findOrphans } from '../../checkers/application/cascades.ts';
 import {
   modelNames,

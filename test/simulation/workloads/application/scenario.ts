@@ -1,4 +1,4 @@
-import type { Keyspace } from '../../../../src/service/keyspaces/keyspace.ts';
+import type { Keyspace } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
 import { activityOf, checkApplication } from '../../checkers/application/application.ts';
 import {
   modelNames,

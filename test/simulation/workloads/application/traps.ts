@@ -1,4 +1,4 @@
-import { ReplicaError, type Replica } from '../../../../src/replica/replica.ts';
+import { ReplicaError, type Replica } from '../../../../src/replication/replica/replica.ts';
 import { withOverrides } from '../../controls/stores.ts';
 import type { Process } from '../../world/process.ts';
 import type { Server } from '../../world/server.ts';

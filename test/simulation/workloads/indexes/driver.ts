@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import type { Document, Query, Row } from '../../checkers/indexes/filter.ts';
 import type { Change } from '../../checkers/indexes/history.ts';
 import { expectedCodes } from '../../client.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../../../../src/runtime/random.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
 import { awayMs, Disks } from '../../world/disks.ts';
 import { calm } from '../../world/network.ts';
 import type { World } from '../../world/world.ts';

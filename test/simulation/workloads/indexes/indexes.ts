@@ -1,5 +1,5 @@
-import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
-import type { Store } from '../../../../src/service/store.ts';
+import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { Store } from '../../../../src/data/service/store.ts';
 import { checkCountAtRest, checkCounts, type Count } from '../../checkers/indexes/counts.ts';
 import { memberOf, type Index } from '../../checkers/indexes/filter.ts';
 import type { Scan } from '../../checkers/indexes/history.ts';

@@ -1,5 +1,5 @@
-import { StoreError } from '../../../../src/errors.ts';
-import type { ConsistencyOptions, Entry, Store } from '../../../../src/service/store.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import type { ConsistencyOptions, Entry, Store } from '../../../../src/data/service/store.ts';
 import type { Document } from '../../checkers/indexes/filter.ts';
 import { isMajorityWrite } from '../../checkers/indexes/history.ts';
 import type { Operation } from '../../history.ts';

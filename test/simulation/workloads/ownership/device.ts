@@ -1,6 +1,11 @@
-import { StoreError, type ErrorCode } from '../../../../src/errors.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
-import type { Caller, ConsistencyOptions, Entry, Store } from '../../../../src/service/store.ts';
+import { StoreError, type ErrorCode } from '../../../../src/base/errors.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
+import type {
+  Caller,
+  ConsistencyOptions,
+  Entry,
+  Store,
+} from '../../../../src/data/service/store.ts';
 import { versionsOf, type AccessHistory, type UserWrite } from '../../checkers/access-history.ts';
 import { Client, expectedCodes } from '../../client.ts';
 import type { Operation } from '../../history.ts';

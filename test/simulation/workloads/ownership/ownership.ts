@@ -1,8 +1,8 @@
-import { emptyCell, join, type Cell } from '../../../../src/causality/cell.ts';
-import { PI } from '../../../../src/causality/dot.ts';
-import type { Rule } from '../../../../src/rules/rule.ts';
-import { toEntry } from '../../../../src/service/entry.ts';
-import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
+import { emptyCell, join, type Cell } from '../../../../src/replication/causality/cell.ts';
+import { PI } from '../../../../src/replication/causality/dot.ts';
+import type { Rule } from '../../../../src/data/rules/rule.ts';
+import { toEntry } from '../../../../src/data/service/entry.ts';
+import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
 import {
   parseVersion,
   versionsOf,

@@ -1,7 +1,7 @@
-import { StoreError, type ErrorCode } from '../../../../src/errors.ts';
-import type { Keyspace } from '../../../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
-import type { EntryResult } from '../../../../src/service/store.ts';
+import { StoreError, type ErrorCode } from '../../../../src/base/errors.ts';
+import type { Keyspace } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
+import type { EntryResult } from '../../../../src/data/service/store.ts';
 import type { Device, Request, Response, Snapshot } from './device.ts';
 
 export interface Target {

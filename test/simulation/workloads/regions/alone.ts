@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { Client } from '../../client.ts';
 import type { Operation } from '../../history.ts';
 import type { World } from '../../world/world.ts';

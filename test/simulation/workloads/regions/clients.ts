@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { Client, type ClientOptions } from '../../client.ts';
 import type { Gateway } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';

@@ -1,4 +1,4 @@
-import type { RegionCopies } from '../../../../src/placement/regions.ts';
+import type { RegionCopies } from '../../../../src/replication/placement/regions.ts';
 import type { Setting } from '../../scenario.ts';
 import type { World } from '../../world/world.ts';
 

@@ -1,6 +1,6 @@
-import { StoreError } from '../../../../src/errors.ts';
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { TopologyAdministration } from '../../../../src/topology/administration.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { TopologyAdministration } from '../../../../src/data/topology/administration.ts';
 import { GatewayKilled } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import { caller } from '../writer.ts';

@@ -1,4 +1,4 @@
-import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
+import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
 import { checkChanges, type Subscriber } from '../../checkers/changes.ts';
 import {
   checkRegionalQuorums,

@@ -1,6 +1,6 @@
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
-import type { KeyRef, TransactionWrite } from '../../../../src/service/store.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { KeyRef, TransactionWrite } from '../../../../src/data/service/store.ts';
 import type { Account, Audit, Transfer } from '../../checkers/transactions/bank.ts';
 import {
   finalSnapshot,

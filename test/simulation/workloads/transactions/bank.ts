@@ -1,4 +1,4 @@
-import type { Random } from '../../../../src/runtime/random.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
 import { checkRestoredBank } from '../../checkers/transactions/backups.ts';
 import { checkBank } from '../../checkers/transactions/bank.ts';
 import { withBackups, type RestorableDefinition } from './backups.ts';

@@ -1,6 +1,6 @@
-import type { Resolution } from '../../../../src/coordinator/unknown-outcome/resolve.ts';
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { KeyRef, TransactArguments, WriteRef } from '../../../../src/service/store.ts';
+import type { Resolution } from '../../../../src/replication/coordinator/unknown-outcome/resolve.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { KeyRef, TransactArguments, WriteRef } from '../../../../src/data/service/store.ts';
 import type { Outcome } from '../../checkers/transactions/history.ts';
 import { Failure, faultCodes, type Driver as IndexDriver } from '../indexes/driver.ts';
 

@@ -1,7 +1,7 @@
-import { intentOf } from '../../../../src/causality/cell.ts';
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { CellRef, Replica } from '../../../../src/replica/replica.ts';
-import type { KeyRef } from '../../../../src/service/store.ts';
+import { intentOf } from '../../../../src/replication/causality/cell.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { CellRef, Replica } from '../../../../src/replication/replica/replica.ts';
+import type { KeyRef } from '../../../../src/data/service/store.ts';
 import type { Defects } from '../../controls/defects.ts';
 import { withOverrides } from '../../controls/stores.ts';
 import type { Gateway } from '../../world/gateway.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../../../../src/runtime/random.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
 import { checkListAppend, type Lists } from '../../checkers/transactions/list-append.ts';
 import { bankKeyspaces } from './bank-client.ts';
 import { finalSnapshot, resolve, sample } from './driver.ts';

@@ -1,6 +1,6 @@
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
-import type { Expectation, KeyRef, TransactArguments } from '../../../../src/service/store.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
+import type { Expectation, KeyRef, TransactArguments } from '../../../../src/data/service/store.ts';
 import type { Lists, Read, Transaction } from '../../checkers/transactions/list-append.ts';
 import type { Failure } from '../indexes/driver.ts';
 import { caller } from '../writer.ts';

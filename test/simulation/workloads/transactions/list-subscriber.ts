@@ -1,6 +1,6 @@
 import type { Lists, Read } from '../../checkers/transactions/list-append.ts';
 import { GatewayKilled } from '../../world/gateway.ts';
-import { StoreError } from '../../../../src/errors.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
 import { caller } from '../writer.ts';
 import { nameOf } from './driver.ts';
 import { toList } from './list-client.ts';

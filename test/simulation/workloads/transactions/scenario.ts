@@ -1,5 +1,5 @@
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
 import { leftovers } from '../../final-state.ts';
 import type { Scenario, Violations } from '../../scenario.ts';
 import type { World } from '../../world/world.ts';

@@ -1,14 +1,14 @@
-import { StoreError } from '../../../../src/errors.ts';
-import type { Random } from '../../../../src/runtime/random.ts';
-import { currentVersion } from '../../../../src/service/entry.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import { currentVersion } from '../../../../src/data/service/entry.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import type {
   ConsistencyOptions,
   Entry,
   KeyRef,
   Store,
   WriteRef,
-} from '../../../../src/service/store.ts';
+} from '../../../../src/data/service/store.ts';
 import type { Gateway } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import { Failure } from '../indexes/driver.ts';

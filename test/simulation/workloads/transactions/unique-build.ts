@@ -1,9 +1,9 @@
-import { StoreError } from '../../../../src/errors.ts';
-import { ReplicaError, type Replica } from '../../../../src/replica/replica.ts';
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { Keyspace } from '../../../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
-import type { Store } from '../../../../src/service/store.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { ReplicaError, type Replica } from '../../../../src/replication/replica/replica.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { Keyspace } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
+import type { Store } from '../../../../src/data/service/store.ts';
 import type { Defects } from '../../controls/defects.ts';
 import { withOverrides } from '../../controls/stores.ts';
 import type { Scenario } from '../../scenario.ts';

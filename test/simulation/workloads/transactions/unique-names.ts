@@ -1,5 +1,5 @@
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { Store, TransactionWrite } from '../../../../src/service/store.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { Store, TransactionWrite } from '../../../../src/data/service/store.ts';
 import { checkRestoredNames } from '../../checkers/transactions/backups.ts';
 import {
   checkUniqueNames,

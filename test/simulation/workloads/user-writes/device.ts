@@ -1,7 +1,7 @@
-import { StoreError, type ErrorCode } from '../../../../src/errors.ts';
-import type { Model } from '../../../../src/models/model.ts';
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
+import { StoreError, type ErrorCode } from '../../../../src/base/errors.ts';
+import type { Model } from '../../../../src/data/models/model.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { grants, type RecordWrite, type UserWriteHistory } from '../../checkers/user-writes.ts';
 import { expectedCodes } from '../../client.ts';
 import { GatewayKilled, type Gateway } from '../../world/gateway.ts';

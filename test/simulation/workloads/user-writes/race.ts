@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { grants, type RecordWrite } from '../../checkers/user-writes.ts';
 import type { World } from '../../world/world.ts';
 import { Device, sessionLevels, type Request, type Run } from './device.ts';

@@ -1,4 +1,4 @@
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { firstMark, firstTitle, type RecordWrite } from '../../checkers/user-writes.ts';
 import type { Device, Request } from './device.ts';
 

@@ -1,7 +1,7 @@
-import { planWrite } from '../../../../src/graphql/models/writes/planned-write.ts';
-import { newRecordId } from '../../../../src/graphql/models/writes/record-id.ts';
-import type { Model } from '../../../../src/models/model.ts';
-import type { Caller, TransactionWrite } from '../../../../src/service/store.ts';
+import { planWrite } from '../../../../src/api/graphql/models/writes/planned-write.ts';
+import { newRecordId } from '../../../../src/api/graphql/models/writes/record-id.ts';
+import type { Model } from '../../../../src/data/models/model.ts';
+import type { Caller, TransactionWrite } from '../../../../src/data/service/store.ts';
 import { connect } from '../../../graphql/models/push/support.ts';
 import { compile } from '../../../graphql/models/support.ts';
 import { maxSeats, type RecordWrite } from '../../checkers/user-writes.ts';

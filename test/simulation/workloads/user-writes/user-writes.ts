@@ -1,6 +1,6 @@
-import type { Cell } from '../../../../src/causality/cell.ts';
-import { StoreError } from '../../../../src/errors.ts';
-import { toEntry } from '../../../../src/service/entry.ts';
+import type { Cell } from '../../../../src/replication/causality/cell.ts';
+import { StoreError } from '../../../../src/base/errors.ts';
+import { toEntry } from '../../../../src/data/service/entry.ts';
 import { checkUserWrites, type Post } from '../../checkers/user-writes.ts';
 import type { Scenario } from '../../scenario.ts';
 import { GatewayKilled, type Gateway } from '../../world/gateway.ts';

@@ -1,4 +1,4 @@
-import type { ConsistencyOptions, Store } from '../../../../src/service/store.ts';
+import type { ConsistencyOptions, Store } from '../../../../src/data/service/store.ts';
 import type { Gateway } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import type { WriteRequest } from '../indexes/driver.ts';

@@ -1,6 +1,6 @@
-import type { Random } from '../../../../src/runtime/random.ts';
-import type { KeyspaceSettings } from '../../../../src/service/keyspaces/keyspace.ts';
-import type { LevelName } from '../../../../src/service/levels.ts';
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import { checkCounts, type Count } from '../../checkers/indexes/counts.ts';
 import { writesIn, type Scan } from '../../checkers/indexes/history.ts';
 import { checkIndexes } from '../../checkers/indexes/indexes.ts';

@@ -1,0 +1,62 @@
+import type { Clock } from '../../base/runtime/clock.ts';
+
+/** A steady stream of new connections delays requests by this much. */
+const usualDelayMs = 200;
+/** While earlier requests still make the ticks long, that time admits only a few connections. The delay then grows. */
+const [minTicks, maxDelayMs] = [20, 1_000];
+/** A larger cohort would block the event loop. The rest start in the next ticks. */
+const maxCohort = 512;
+const maxBacklog = 10_000;
+
+/**
+ * Starts all requests of one event-loop tick together, at the end of the tick.
+ *
+ * They then advance through each stage together, while its code is in the CPU caches. Handling them one by one costs
+ * about 20% more. Source: Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002.
+ *
+ * New connections take priority. Node accepts one per tick, and a tick can take 100 ms on a busy gateway, so
+ * 30 reconnecting clients would take seconds to get in. Requests are therefore delayed until a tick passes without a
+ * new connection, which keeps those ticks short.
+ */
+export class RequestScheduler {
+  readonly #clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>;
+  #cohort: (() => void)[] | undefined;
+  #hasAccepted = false;
+
+  constructor(clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>) {
+    this.#clock = clock;
+  }
+
+  /** True if more requests wait than a gateway could admit. */
+  get isFlooded(): boolean {
+    return (this.#cohort?.length ?? 0) > maxBacklog;
+  }
+
+  /** Notes a new connection. More may be waiting in the accept queue. */
+  onConnection(): void {
+    this.#hasAccepted = true;
+    this.#cohort ??= this.#startCohort();
+  }
+
+  schedule(serve: () => void): void {
+    (this.#cohort ??= this.#startCohort()).push(serve);
+  }
+
+  #startCohort(): (() => void)[] {
+    const cohort: (() => void)[] = [];
+    const startMs = this.#clock.monotonicMs();
+    let ticks = 0;
+    const check = (): void => {
+      const limitMs = ticks++ < minTicks ? maxDelayMs : usualDelayMs;
+      const shouldWait = this.#hasAccepted && this.#clock.monotonicMs() - startMs < limitMs;
+      this.#hasAccepted = false;
+      if (shouldWait) return this.#clock.endOfTick(check);
+      const starting = cohort.splice(0, maxCohort);
+      if (cohort.length > 0) this.#clock.endOfTick(check);
+      else this.#cohort = undefined;
+      for (const serve of starting) serve();
+    };
+    this.#clock.endOfTick(check);
+    return cohort;
+  }
+}

@@ -1,0 +1,93 @@
+import {
+  getNullableType,
+  isInputObjectType,
+  isListType,
+  type GraphQLInputField,
+  type GraphQLInputType,
+  type GraphQLOutputType,
+} from 'graphql';
+import { isDate, isNativeError } from 'node:util/types';
+import { RawJson } from '../../../base/json/raw.ts';
+import { parseExact, stringifyExact } from '../../../base/json/exact-values.ts';
+
+type Values = Readonly<Record<string, unknown>>;
+type Convert = (value: unknown) => unknown;
+
+/** Returns the arguments with each JSON value parsed. */
+export function toPlainArguments(definitions: readonly GraphQLInputField[], args: Values): Values {
+  // A plugin may have replaced an argument with a plain value.
+  return mapFields(definitions, args, (json) =>
+    json instanceof RawJson ? parseExact(json.text) : json,
+  );
+}
+
+/** Converts the non-null values of type JSON inside a coerced input value. */
+export function mapJsonInput(
+  declared: GraphQLInputType,
+  value: unknown,
+  convert: Convert,
+): unknown {
+  if (value === null || value === undefined) return value;
+  const type = getNullableType(declared);
+  if (isListType(type))
+    return (value as readonly unknown[]).map((item) => mapJsonInput(type.ofType, item, convert));
+  if (isInputObjectType(type))
+    return mapFields(Object.values(type.getFields()), value as Values, convert);
+  return type.name === 'JSON' ? convert(value) : value;
+}
+
+function mapFields(fields: readonly GraphQLInputField[], values: Values, convert: Convert): Values {
+  const mapped = { ...values };
+  for (const { name, type } of fields)
+    if (Object.hasOwn(values, name)) mapped[name] = mapJsonInput(type, values[name], convert);
+  return mapped;
+}
+
+/**
+ * Runs `produce`, and converts its result to what the built-in scalars serialize. graphql accepts a promise or an Error
+ * in place of a value, also inside a list, so every failure is passed through `toError` and returned in its place.
+ */
+export function toFieldResult(
+  declared: GraphQLOutputType,
+  produce: () => unknown,
+  toError: (error: unknown) => Error,
+): unknown {
+  try {
+    const value = produce();
+    if (value === null || value === undefined) return value;
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- Node 22 lacks `Error.isError`
+    if (value instanceof Error || isNativeError(value)) return toError(value);
+    if (isThenable(value))
+      return Promise.resolve(value).then(
+        (settled) => toFieldResult(declared, () => settled, toError),
+        toError,
+      );
+    const type = getNullableType(declared);
+    if (!isListType(type)) return toLeaf(type.name, value);
+    if (typeof value !== 'object' || !(Symbol.iterator in value)) return value;
+    return Array.from(value as Iterable<unknown>, (item) =>
+      toFieldResult(type.ofType, () => item, toError),
+    );
+  } catch (error) {
+    return toError(error);
+  }
+}
+
+function toLeaf(type: string, value: unknown): unknown {
+  if (type === 'JSON') return toRawJson(value);
+  return type === 'DateTime' && isDate(value) ? value.toISOString() : value;
+}
+
+function toRawJson(value: unknown): RawJson {
+  try {
+    return new RawJson(stringifyExact(value, 'result'));
+  } catch (error) {
+    // The resolver is at fault, not the client, so the BAD_USER_INPUT error must not be a `cause`.
+    // eslint-disable-next-line preserve-caught-error
+    throw new AggregateError([error], 'a custom resolver returned a value that is not JSON');
+  }
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as Partial<PromiseLike<unknown>>).then === 'function';
+}

@@ -1,0 +1,238 @@
+import {
+  defaultFieldResolver,
+  isObjectType,
+  OperationTypeNode,
+  type GraphQLObjectType,
+  type GraphQLResolveInfo,
+  type GraphQLSchema,
+} from 'graphql';
+import type { ConsistencyOptions } from '../../data/service/store.ts';
+import { StoreError } from '../../base/errors.ts';
+import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
+import { userIdOf, type Principal } from '../../security/tenancy/principal.ts';
+import { resolveConsistency, type FieldArguments } from './consistency-options.ts';
+import { errorSourceOf } from './error-source.ts';
+import {
+  isAuditedMutation,
+  recordCustomMutation,
+  recordMutation,
+  recordRefusedItems,
+  type RecordOutcome,
+} from './audit.ts';
+import { codeOf, toResolverError } from './extensions/resolver-errors.ts';
+import { canSelect, ruleOfField, type FieldRule } from './field-rules.ts';
+import { checkOutsideTransaction } from './models/writes/transaction-directive.ts';
+import { namedKeyspaces } from './named-keyspaces.ts';
+import type { RequestContext } from './request-context.ts';
+import { tracedField, type Resolver } from './traced-field.ts';
+import { recordSession } from './resolvers/sessions.ts';
+
+/**
+ * Wraps every root field, and every other field that has a rule, with authorization. Root fields also get tracing,
+ * auditing and metrics.
+ *
+ * Wrapping the schema instead of each resolver means that a new root field is denied until it has a rule.
+ */
+export function guardFields(schema: GraphQLSchema): GraphQLSchema {
+  const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
+  for (const root of roots) if (root) guardRoot(root);
+  for (const type of Object.values(schema.getTypeMap()))
+    if (isObjectType(type) && !roots.includes(type)) guardNestedFields(type);
+  return schema;
+}
+
+function guardRoot(root: GraphQLObjectType): void {
+  for (const field of Object.values(root.getFields())) {
+    const rule = ruleOfField(root.name, field);
+    const guard = (resolve: unknown): Resolver =>
+      tracedField(
+        root.name,
+        rule?.custom
+          ? guardCustomResolver(resolve as Resolver, rule)
+          : guardResolver(resolve as Resolver, rule),
+        rule?.keyspace,
+      );
+    if (field.subscribe) field.subscribe = guard(field.subscribe);
+    else field.resolve = guard(field.resolve ?? defaultFieldResolver);
+  }
+}
+
+/** Adds only authorization; the root field already records metrics. */
+function guardNestedFields(type: GraphQLObjectType): void {
+  for (const field of Object.values(type.getFields())) {
+    const rule = ruleOfField(type.name, field);
+    if (!rule) continue;
+    const resolve = (field.resolve ?? defaultFieldResolver) as Resolver;
+    field.resolve = ((source, args, context, info) => {
+      try {
+        authorize(rule, args, { context, info });
+      } catch (error) {
+        // Under a custom mutation, the root resolver has already run.
+        throw rule.custom ? toResolverError(error, info) : error;
+      }
+      return resolve(source, args, context, info);
+    }) satisfies Resolver;
+  }
+}
+
+/** Wraps a root resolver, which receives the field's consistency options as its root value. */
+function guardResolver(resolve: Resolver, rule: FieldRule | undefined): Resolver {
+  return async (_root, args, context, info) => {
+    const startedMs = context.clock.monotonicMs();
+    const consistency = resolveConsistency(rule?.side ?? 'write', args, { context, info });
+    const level = rule?.side ? levelLabel(consistency) : 'none';
+    let code = 'OK';
+    let result: unknown;
+    let recordOutcome: RecordOutcome | undefined;
+    try {
+      authorize(rule, args, { context, info });
+      if (isAuditedMutation(info.operation.operation, rule))
+        recordOutcome = await recordMutation(context, { field: info.fieldName, args });
+      checkOutsideTransaction(info);
+      result = await resolve(consistency, args, context, info);
+      recordSession(result, consistency.session, context);
+      if (context.principal.role === 'USER')
+        recordRefusedItems(context, { field: info.fieldName, args, result });
+      return result;
+    } catch (error) {
+      code = error instanceof StoreError ? error.code : 'INTERNAL_SERVER_ERROR';
+      throw error;
+    } finally {
+      if (recordOutcome) await recordOutcome(code, result);
+      recordMetrics(context, info, { level, code, startedMs });
+    }
+  };
+}
+
+/**
+ * Like `guardResolver`, but assumes nothing about the names in the arguments and the result. The resolver's `store`
+ * records its own session tokens.
+ */
+function guardCustomResolver(resolve: Resolver, rule: FieldRule): Resolver {
+  return async (_root, args, context, info) => {
+    const startedMs = context.clock.monotonicMs();
+    const { operation } = info.operation;
+    const side = operation === OperationTypeNode.MUTATION ? 'write' : 'read';
+    const consistency = resolveConsistency(side, {}, { context, info });
+    let code = 'OK';
+    let recordOutcome: RecordOutcome | undefined;
+    try {
+      authorize(rule, args, { context, info });
+      checkOutsideTransaction(info);
+      if (context.principal.role !== 'USER' && isAuditedMutation(operation, rule))
+        recordOutcome = await recordCustomMutation(context, { field: info.fieldName, args });
+      return await resolve(consistency, args, context, info);
+    } catch (error) {
+      code = codeOf(error);
+      throw error;
+    } finally {
+      if (recordOutcome) await recordOutcome(code);
+      recordMetrics(context, info, { level: levelLabel(consistency), code, startedMs });
+    }
+  };
+}
+
+/**
+ * Like `guardResolver`, for a root field of a tenant's model. Metrics use `label` instead of the field's name, because
+ * tenants choose those names and could create any number of series.
+ */
+export function guardModelResolver(
+  resolve: Resolver,
+  {
+    rule,
+    label,
+    hasStalenessField,
+  }: {
+    readonly rule: FieldRule;
+    readonly label: string;
+    readonly hasStalenessField?: boolean | undefined;
+  },
+): Resolver {
+  return async (_root, args, context, info) => {
+    const startedMs = context.clock.monotonicMs();
+    const named = hasStalenessField ? { ...args, maxStalenessMs: undefined } : args;
+    const consistency = modelConsistency(rule, named, { context, info });
+    let code = 'OK';
+    try {
+      authorize(rule, args, { context, info });
+      const result: unknown = await resolve(consistency, args, context, info);
+      recordSession(result, consistency.session, context);
+      return result;
+    } catch (error) {
+      code = error instanceof StoreError ? error.code : 'INTERNAL_SERVER_ERROR';
+      throw error;
+    } finally {
+      const level = rule.side ? levelLabel(consistency) : 'none';
+      const field = { fieldName: label, operation: info.operation };
+      recordMetrics(context, field, { level, code, startedMs });
+    }
+  };
+}
+
+function modelConsistency(
+  { side = 'read' }: FieldRule,
+  args: FieldArguments,
+  scope: { context: RequestContext; info: GraphQLResolveInfo },
+): ConsistencyOptions {
+  // Any other argument may be a field of an index, even one named `replicas`.
+  const { consistency, session, timeoutMs, maxStalenessMs } = args;
+  const named = { consistency, session, timeoutMs, maxStalenessMs };
+  // A record needs its value whichever fields are selected.
+  return { ...resolveConsistency(side, named, scope), omitValues: false };
+}
+
+function recordMetrics(
+  { metrics, clock }: RequestContext,
+  { fieldName: field, operation }: Pick<GraphQLResolveInfo, 'fieldName' | 'operation'>,
+  { level, code, startedMs }: { level: string; code: string; startedMs: number },
+): void {
+  metrics.requests.inc({ field, level, code });
+  if (operation.operation === OperationTypeNode.SUBSCRIPTION) return;
+  const elapsedMs = clock.monotonicMs() - startedMs;
+  metrics.requestSeconds.observe({ field, level }, elapsedMs / 1000);
+  // Fields without a level read no data. Leaving them out keeps status polling off the charts.
+  if (level === 'none') return;
+  if (code === 'OK') metrics.history.addSuccess(elapsedMs, clock.nowMs());
+  else metrics.history.addError(errorSourceOf(code), clock.nowMs());
+}
+
+function authorize(
+  rule: FieldRule | undefined,
+  args: Record<string, unknown>,
+  scope: { context: RequestContext; info: GraphQLResolveInfo },
+): void {
+  const { principal } = scope.context;
+  const { fieldName: field } = scope.info;
+  if (rule === undefined || !canSelect(principal.role, rule)) {
+    const needs =
+      rule === undefined
+        ? 'is not available to any role'
+        : `requires the ${rule.role} role; this credential has ${principal.role}`;
+    throw new StoreError('FORBIDDEN', `Field "${field}" ${needs}.`, {
+      field,
+      ...(rule && { role: rule.role }),
+    });
+  }
+  if (rule.custom && principal.role === 'USER') authorizeUser(principal, rule.custom, field);
+  if (rule.keyspace === undefined || principal.keyspaces === undefined) return;
+  for (const keyspace of namedKeyspaces(rule.keyspace, args))
+    authorizeKeyspace(principal, keyspace);
+}
+
+function authorizeUser(
+  principal: Principal,
+  { users, visitors }: NonNullable<FieldRule['custom']>,
+  field: string,
+): void {
+  const isVisitor = userIdOf(principal) === '';
+  if (isVisitor ? visitors : users) return;
+  const problem = isVisitor
+    ? 'is not available to visitors. Sign in first'
+    : 'is available to visitors, but not to signed-in users';
+  throw new StoreError('FORBIDDEN', `Field "${field}" ${problem}.`, { field });
+}
+
+/** Returns the requested level as a low-cardinality metric label. */
+function levelLabel({ level, replicas }: ConsistencyOptions): string {
+  return level ?? (replicas === undefined ? 'default' : 'number');
+}

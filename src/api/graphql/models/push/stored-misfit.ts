@@ -1,0 +1,38 @@
+import type { Field, FieldType, RecordShape } from '../../../../data/models/model.ts';
+import { findFieldErrors } from '../../../../data/models/validation/field-checker.ts';
+import {
+  describeMisfit,
+  findObjectMisfit,
+  isMembers,
+} from '../../../../data/models/validation/misfit.ts';
+import type { RecordCheck } from '../../../../data/service/records/stored-data.ts';
+
+const hint =
+  'Update or delete these records first. To add a required field, give it a @default, or add it as optional and fill it in. Add @immutable, @createdBy or @createdAt only after it is filled in.';
+
+/** Checks a stored value. Members that are not fields are accepted, because removing a field leaves its data. */
+export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType<RecordCheck> {
+  const { fields } = shape;
+  const misfit = findObjectMisfit(shape, { fields, path: '' }, onlyFields(shape, fields, value));
+  if (misfit) return { message: `${describeMisfit(misfit)}.`, hint };
+  const [failed] = findFieldErrors(shape, value);
+  if (!failed) return undefined;
+  return {
+    message: `field "${failed.path}" fails its @check or its bounds: ${failed.message}`,
+    hint: 'Update or delete these records first, or relax the limit.',
+  };
+}
+
+function onlyFields(shape: RecordShape, fields: readonly Field[], value: unknown): unknown {
+  if (!isMembers(value)) return value;
+  const present = fields.filter(({ name }) => Object.hasOwn(value, name));
+  return Object.fromEntries(
+    present.map(({ name, type }) => [name, prune(shape, type, value[name])]),
+  );
+}
+
+function prune(shape: RecordShape, type: FieldType, value: unknown): unknown {
+  if (type.kind === 'object') return onlyFields(shape, shape.objects[type.name] ?? [], value);
+  if (type.kind !== 'list' || !Array.isArray(value)) return value;
+  return value.map((item) => prune(shape, type.item, item));
+}

@@ -1,0 +1,77 @@
+import { badInput, type StoreError } from '../../../../base/errors.ts';
+import type { Model } from '../../../../data/models/model.ts';
+import { isToMany } from './fields.ts';
+import { apiShapeOf } from '../../../../data/models/aliases.ts';
+
+export const queryLimits = {
+  /** Levels of objects in one `where`. `{ title: { eq: "a" } }` has two. */
+  depth: 16,
+  /** Objects in one `where`. */
+  objects: 200,
+  /** The elements of all `in` and `notIn` lists in one `where`. */
+  values: 1_000,
+  /** The elements of `orderBy`, and of a grouping's `by`. */
+  fields: 8,
+} as const;
+
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !(value instanceof Date);
+}
+
+/** Throws BAD_USER_INPUT for a filter that exceeds a limit. It takes any value, and stops at the first excess. */
+export function checkFilterSize(where: unknown, argument: string): void {
+  let objects = 0;
+  let values = 0;
+  const tooLarge = (problem: string, limit: number, advice: string): StoreError =>
+    badInput(`Argument "${argument}" ${problem} (limit ${limit}). ${advice}`, argument, { limit });
+  const visit = (value: unknown, depth: number): void => {
+    if (!isObject(value)) return;
+    if (depth > queryLimits.depth)
+      throw tooLarge(
+        'is nested too deeply',
+        queryLimits.depth,
+        'Flatten its "and" and "or" lists.',
+      );
+    if (++objects > queryLimits.objects)
+      throw tooLarge('has too many conditions', queryLimits.objects, 'Use "in" for alternatives.');
+    for (const member of Object.values(value)) {
+      if (!Array.isArray(member)) visit(member, depth + 1);
+      else for (const item of member) visitItem(item, depth + 1);
+    }
+  };
+  const visitItem = (item: unknown, depth: number): void => {
+    if (isObject(item)) visit(item, depth);
+    else if (++values > queryLimits.values)
+      throw tooLarge('lists too many values', queryLimits.values, 'Split the query.');
+  };
+  visit(where, 1);
+}
+
+export interface RelationCount {
+  /** The longest chain of relations. */
+  readonly depth: number;
+  readonly count: number;
+}
+
+/** Measures the relations in a filter that has passed `checkFilterSize`, but may be invalid otherwise. */
+export function countRelations(
+  model: Model,
+  where: unknown,
+  models: ReadonlyMap<string, Model>,
+): RelationCount {
+  let depth = 0;
+  let count = 0;
+  for (const [name, value] of isObject(where) ? Object.entries(where) : []) {
+    if (!isObject(value) || apiShapeOf(model).fields.some((field) => field.name === name)) continue;
+    const relation = model.relations.find((candidate) => candidate.name === name);
+    const target = relation && models.get(relation.model);
+    // Without a target, the member is an operator such as `not`, or an element of its list.
+    const parts = target && isToMany(model, relation) ? Object.values(value) : [value];
+    for (const part of parts) {
+      const inner = countRelations(target ?? model, part, models);
+      depth = Math.max(depth, inner.depth + (target ? 1 : 0));
+      count += inner.count + (target ? 1 : 0);
+    }
+  }
+  return { depth, count };
+}

@@ -1,0 +1,48 @@
+import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
+import type { Model } from '../../../../data/models/model.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { createQueryRunner, type QueryRunner } from '../../../query-runner/runner.ts';
+
+/** Creates a runner with its own budget. Use one for each operation, or for each event of a subscription. */
+export function queryRunnerFor(
+  context: Pick<RequestContext, 'store' | 'principal' | 'clock' | 'random' | 'admission'>,
+  models: ReadonlyMap<string, Model>,
+): QueryRunner {
+  const { store, principal: caller, clock, random, admission } = context;
+  const { timeouts, queryLimits } = admission;
+  return createQueryRunner({
+    store,
+    caller,
+    clock,
+    random,
+    timeouts,
+    models,
+    maxScannedRecords: queryLimits.scannedRecords,
+    pageBytes: queryLimits.pageBytes,
+    openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
+    charge(cost) {
+      admission.chargeScan(caller, cost);
+    },
+  });
+}
+
+/** By `outgoing`, which the copies of a context share, or by `variableValues`, which is new for each event. */
+const runners = new WeakMap<object, QueryRunner>();
+
+/** Returns the runner of a query or mutation, or of one event of a subscription. */
+export function runnerOf(
+  context: RequestContext,
+  { operation, variableValues }: GraphQLResolveInfo,
+  models: ReadonlyMap<string, Model>,
+): QueryRunner {
+  const isEvent = operation.operation === OperationTypeNode.SUBSCRIPTION;
+  const key = isEvent ? variableValues : context.outgoing;
+  const runner = runners.get(key) ?? queryRunnerFor(context, models);
+  runners.set(key, runner);
+  return runner;
+}
+
+/** Returns the plans that a query or mutation has run. */
+export function plansOf({ outgoing }: RequestContext): QueryRunner['plans'] {
+  return runners.get(outgoing)?.plans ?? [];
+}

@@ -1,0 +1,216 @@
+import DataLoader from 'dataloader';
+import type { GraphQLResolveInfo } from 'graphql';
+import { countEntries } from '../../../../data/service/records/shown-size.ts';
+import { StoreError } from '../../../../base/errors.ts';
+import type { Model, ModelIndex } from '../../../../data/models/model.ts';
+import { forEachLimited } from '../../../../base/runtime/limiter.ts';
+import { memoize } from '../../../../base/runtime/memoize.ts';
+import type { IndexQuery } from '../../../../data/service/indexes/index-api.ts';
+import { joinTokens } from '../../../../data/service/join-tokens.ts';
+import { maxBatchSize } from '../../../../data/service/request/validation.ts';
+import type { ConsistencyOptions, Entry, Page } from '../../../../data/service/store.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { recordSession } from '../../resolvers/sessions.ts';
+import { indexQuery } from '../queries/index-query.ts';
+import { readMatches } from './connection.ts';
+import type { ConnectionRequest, Many, Matches, Models } from './connection.ts';
+
+/** The number of `getMany` calls that one batch of relations has in flight, for each keyspace and level. */
+const maxConcurrentReads = 8;
+
+/** A `@hasMany` field that filters, sorts, skips or summarizes. */
+interface QueriedField {
+  readonly target: Model;
+  readonly definition: ModelIndex;
+  readonly request: ConnectionRequest;
+  readonly models: Models;
+  readonly info: GraphQLResolveInfo;
+}
+
+interface Source {
+  readonly keyspace: string;
+  /** Set for pages. */
+  readonly index?: string;
+  /** Set for matches. */
+  readonly field?: QueriedField;
+  readonly options: ConsistencyOptions;
+  /** False in a subscription, which has no response to return a session token with. */
+  readonly recordsSession: boolean;
+}
+
+/** The keys or queries of one field, for all the parents that the executor has. */
+interface Request<Item> extends Source {
+  readonly items: readonly Item[];
+}
+
+interface Loaded<Value> {
+  /** One for each item, in order. */
+  readonly values: readonly (Value | Error)[];
+  /** Covers everything that the batch read, so all records of a level share one token. */
+  readonly session: string | undefined;
+}
+
+type GroupResult<Value> = Many<Value | Error>;
+
+type ReadGroup<Item, Value> = (
+  context: RequestContext,
+  items: readonly Item[],
+  source: Source,
+) => Promise<GroupResult<Value>>;
+
+/**
+ * Returns the operation's loaders. They cache nothing, so every read starts after the mutation or event that led to it.
+ * All results of a batch are delivered together, which makes the next level of the query one batch too.
+ */
+export const relationLoadersOf = memoize((context: RequestContext) => ({
+  /** Loads undefined for a key that the rules deny. */
+  entries: createLoader(context, readEntries),
+  pages: createLoader(context, readPages),
+  matches: createLoader(context, readRelatedMatches),
+}));
+
+function createLoader<Item, Value>(
+  context: RequestContext,
+  readGroup: ReadGroup<Item, Value>,
+): DataLoader<Request<Item>, Loaded<Value>> {
+  const loadBatch = async (requests: readonly Request<Item>[]) => {
+    const outcomes = new Map<Request<Item>, Loaded<Value>>();
+    // The parents of one field share its `fieldNodes`, and so its arguments and its selection.
+    const byField = Map.groupBy(requests, ({ field }) => field?.info.fieldNodes);
+    const groups = [...byField.values()].flatMap((all) => [
+      ...Map.groupBy(all, groupKeyOf).values(),
+    ]);
+    await Promise.all(
+      groups.map(async (group) => {
+        const { values, session } = await loadGroup(context, group, readGroup);
+        let next = 0;
+        for (const request of group) {
+          const start = next;
+          next += request.items.length;
+          outcomes.set(request, { values: values.slice(start, next), session });
+        }
+      }),
+    );
+    return requests.map(
+      (request) => outcomes.get(request) ?? new Error('the batch has no result for a relation'),
+    );
+  };
+  return new DataLoader(loadBatch, { cache: false });
+}
+
+function groupKeyOf({ keyspace, index, options }: Source): string {
+  return `${keyspace} ${index} ${options.level} ${options.timeoutMs} ${options.maxStalenessMs} ${options.allowsDefaultBound}`;
+}
+
+/** Reads the items of all requests together. A failure becomes the value of each item. */
+async function loadGroup<Item, Value>(
+  context: RequestContext,
+  group: readonly Request<Item>[],
+  readGroup: ReadGroup<Item, Value>,
+): Promise<Loaded<Value>> {
+  const { store, principal } = context;
+  const [first] = group;
+  if (!first) return { values: [], session: undefined };
+  const items = group.length === 1 ? first.items : group.flatMap((request) => request.items);
+  try {
+    const parentSessions = group.flatMap(({ options }) => options.session ?? []);
+    const before = await joinTokens(store, principal, parentSessions);
+    const source = { ...first, options: { ...first.options, session: before } };
+    const { values, sessions } = await readGroup(context, items, source);
+    const session = (await joinTokens(store, principal, sessions)) ?? before;
+    if (first.recordsSession) recordSession({ session }, before, context);
+    return { values, session };
+  } catch (error) {
+    const failure = error instanceof Error ? error : new Error(String(error));
+    return { values: items.map(() => failure), session: undefined };
+  }
+}
+
+function chunksOf<T>(items: readonly T[]): (readonly T[])[] {
+  return Array.from({ length: Math.ceil(items.length / maxBatchSize) }, (_, index) =>
+    items.slice(index * maxBatchSize, (index + 1) * maxBatchSize),
+  );
+}
+
+async function readPages(
+  { store, principal }: RequestContext,
+  all: readonly IndexQuery[],
+  { keyspace, index = '', options }: Source,
+): Promise<Many<Page>> {
+  const values: Page[] = [];
+  const sessions: string[] = [];
+  // The store limits the pages in flight for each call, so the calls take turns.
+  for (const queries of chunksOf(all)) {
+    const found = await store.findEach(principal, { keyspace, index, queries }, options);
+    values.push(...found.pages);
+    sessions.push(found.session);
+  }
+  return { values, sessions };
+}
+
+function readRelatedMatches(
+  context: RequestContext,
+  all: readonly IndexQuery[],
+  source: Source,
+): Promise<Many<Matches>> {
+  const { field, options } = source;
+  if (!field) throw new Error('matches were requested without their field');
+  const { target, definition, request, models, info } = field;
+  const own = all.map((conditions) => indexQuery(target, definition, conditions));
+  const readPlain = () => readPages(context, all, source);
+  return readMatches(own, request, { context, info, models, options, readPlain });
+}
+
+async function readEntries(
+  context: RequestContext,
+  keys: readonly string[],
+  source: Source,
+): Promise<GroupResult<Entry | undefined>> {
+  const chunks = chunksOf([...new Set(keys)]);
+  const found = new Map<string, Entry | Error | undefined>();
+  const sessions: string[] = [];
+  await forEachLimited(chunks, Math.min(chunks.length, maxConcurrentReads), async (chunk) => {
+    const result = await readKeys(context, chunk, source);
+    chunk.forEach((key, index) => found.set(key, result.values[index]));
+    sessions.push(...result.sessions);
+  });
+  const counted = new Set<string>();
+  const values = keys.map((key) => {
+    const entry = found.get(key);
+    // The store counted each value once, but the response repeats it for every parent.
+    if (counted.has(key) && entry && !(entry instanceof Error))
+      countEntries(source.options.responseSize, entry);
+    counted.add(key);
+    return entry;
+  });
+  return { values, sessions };
+}
+
+/**
+ * Prefers `getMany`, which stays one read when the rules depend on values. If the rules deny a key by its name, that
+ * fails before anything is read, and `getEach` separates the denied keys from the others.
+ */
+async function readKeys(
+  { store, principal }: RequestContext,
+  keys: readonly string[],
+  { keyspace, options }: Source,
+): Promise<GroupResult<Entry | undefined>> {
+  try {
+    const { entries, session } = await store.getMany(principal, { keyspace, keys }, options);
+    return { values: entries, sessions: [session] };
+  } catch (error) {
+    if (!isDenial(error)) throw error;
+  }
+  const results = await store.getEach(principal, { keyspace, keys }, options);
+  return {
+    values: results.map((result) => {
+      if (result instanceof Error) return isDenial(result) ? undefined : result;
+      return result.entry;
+    }),
+    sessions: results.flatMap((result) => (result instanceof Error ? [] : result.session)),
+  };
+}
+
+function isDenial(error: unknown): boolean {
+  return error instanceof StoreError && error.code === 'FORBIDDEN';
+}

@@ -1,0 +1,175 @@
+import {
+  isTypeDefinitionNode,
+  Kind,
+  parse,
+  type DefinitionNode,
+  type DocumentNode,
+  type FieldDefinitionNode,
+  type GraphQLSchema,
+} from 'graphql';
+import { hasStalenessField, indexArguments } from '../../../data/models/index-arguments.ts';
+import type { CompiledSchema, Model, ModelIndex } from '../../../data/models/model.ts';
+import { freeName, indexFields, lookupName, nameBeside } from '../../../data/models/names.ts';
+import { generatedName, rootFields, typeNameOf, typesOf } from '../../../data/models/names.ts';
+import { maxStaleness, readArguments } from '../../compiler/api/arguments.ts';
+import { andAliases, member, resolveNames, type Member } from '../../compiler/api/sdl.ts';
+import { QueryTypes } from './queries/query-types.ts';
+import { fieldNode, inputValueNode } from './queries/syntax-nodes.ts';
+import {
+  aliasDeprecation,
+  apiShapeOf,
+  indexApiName,
+  withAliases,
+} from '../../../data/models/aliases.ts';
+
+/** The query that reads one record by a unique index. */
+export interface Lookup {
+  readonly name: string;
+  readonly model: Model;
+  readonly index: ModelIndex;
+}
+
+/** A field that takes a filter. */
+export interface Filtered {
+  readonly model: Model;
+  /** The arguments that are fields of an index. The query API's arguments give way to them. */
+  readonly indexed: readonly { readonly name: string }[];
+}
+
+export interface TypedApi {
+  /** Extends the base schema. */
+  readonly document: DocumentNode;
+  /** The names of the types that are the same for every tenant. */
+  readonly common: ReadonlySet<string>;
+  readonly lookups: readonly Lookup[];
+}
+
+/**
+ * Returns a tenant's whole API: the stored `typeDefs`, with filters, orders, summaries and lookups. These are derived
+ * here and never stored. So a schema that was pushed before they existed has them, and a gateway that cannot resolve
+ * them does not offer them. Without `base`, the result may use a name that the operator has taken.
+ */
+export function typedApi(compiled: CompiledSchema, base?: GraphQLSchema): TypedApi {
+  const { models, typeDefs } = withAliases(compiled);
+  const stored = parse(typeDefs, { noLocation: true });
+  const declared = new Set(
+    stored.definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value),
+  );
+  const types = new QueryTypes(
+    new Map(models.map((model) => [model.name, asType(model)])),
+    (name) => declared.has(name) || base?.getType(name) !== undefined,
+  );
+  const filtered = filteredFields(models);
+  const lookups = lookupsOf(models, base);
+  const added = new Map([
+    ['Query', lookups.map(lookupField)],
+    ...models.map((one) => [typesOf(one).connection, types.summaryFields(asType(one))] as const),
+  ]);
+  const extend = (node: DefinitionNode): DefinitionNode => {
+    if (node.kind !== Kind.OBJECT_TYPE_DEFINITION && node.kind !== Kind.OBJECT_TYPE_EXTENSION)
+      return node;
+    const type = node.name.value;
+    const own = (node.fields ?? []).map((field): FieldDefinitionNode => {
+      const list = filtered.get(`${type}.${field.name.value}`);
+      if (!list) return field;
+      const args = queryArguments(list, types, type === 'Subscription').map(inputValueNode);
+      return { ...field, arguments: [...(field.arguments ?? []), ...args] };
+    });
+    return { ...node, fields: [...own, ...(added.get(type) ?? []).map(fieldNode)] };
+  };
+  const definitions = stored.definitions.map(extend).concat(types.definitions);
+  return { document: { ...stored, definitions }, common: types.common, lookups };
+}
+
+/** The query API's types deal in no keyspaces, so they know a model by the name of its type. */
+function asType(model: Model): Model {
+  return { ...model, name: typeNameOf(model), shape: apiShapeOf(model) };
+}
+
+/** Returns the fields that take a filter, by names such as `Query.tasks`. */
+export function filteredFields(models: readonly Model[]): ReadonlyMap<string, Filtered> {
+  const fields = new Map<string, Filtered>();
+  const addRoots = (query: string, subscription: string, filtered: Filtered): void =>
+    void fields.set(`Query.${query}`, filtered).set(`Subscription.${subscription}`, filtered);
+  for (const model of models) {
+    const { list, listChanged } = rootFields(model);
+    addRoots(list, listChanged, { model, indexed: [] });
+    for (const index of model.indexes) {
+      const { find, changed } = indexFields(model, indexApiName(index));
+      addRoots(find, changed, { model, indexed: indexArguments(model, index) });
+    }
+    for (const relation of model.relations) {
+      if (relation.kind !== 'hasMany') continue;
+      const target = models.findLast(({ name }) => name === relation.model);
+      const index = target?.indexes.find(({ name }) => name === relation.index);
+      if (!target || !index) throw new Error(`the relation ${relation.name} has no index`);
+      const indexed = indexArguments(target, index).slice(1);
+      fields.set(`${typeNameOf(model)}.${relation.name}`, { model: target, indexed });
+    }
+  }
+  return fields;
+}
+
+function queryArguments(
+  { model, indexed }: Filtered,
+  types: QueryTypes,
+  isSubscription: boolean,
+): readonly Member[] {
+  const argument = (name: string, type: string, description: string): Member =>
+    member(nameBeside(indexed, name), type, description);
+  const where = argument(
+    'where',
+    types.filter(asType(model)),
+    'Includes only the records that match.',
+  );
+  if (isSubscription) return [where];
+  return [
+    where,
+    argument(
+      'orderBy',
+      `[${types.order(asType(model))}!]`,
+      'The fields to sort by. Ties sort by ID.',
+    ),
+    argument('offset', 'Int', 'The number of matches to skip. A cursor is cheaper.'),
+  ];
+}
+
+function lookupsOf(models: readonly Model[], base: GraphQLSchema | undefined): readonly Lookup[] {
+  const taken = new Set([
+    ...Object.keys(base?.getQueryType()?.getFields() ?? {}),
+    ...models.flatMap((model) => [
+      model.names.one,
+      model.names.many,
+      ...model.indexes.map((index) => indexFields(model, indexApiName(index)).find),
+    ]),
+  ]);
+  return models.flatMap((model) =>
+    model.indexes
+      .filter(({ isUnique }) => isUnique)
+      .map((index) => {
+        const name = freeName(lookupName(model, indexApiName(index)), (one) => taken.has(one));
+        taken.add(name);
+        return { name, model, index };
+      }),
+  );
+}
+
+function lookupField({ name, model, index }: Lookup): Member {
+  const values = indexArguments(model, index).flatMap(({ name: field, aliases, type }) =>
+    andAliases(
+      member(field, aliases.length > 0 ? type.name : `${type.name}!`, 'The value to look up.'),
+      aliases,
+    ),
+  );
+  const options = readArguments.map((argument) => ({
+    ...argument,
+    type: resolveNames(argument.type ?? '', (type) => generatedName(model, type)),
+  }));
+  return {
+    name,
+    type: typeNameOf(model),
+    deprecation: aliasDeprecation(model) ?? aliasDeprecation(index),
+    description: `Reads the ${typeNameOf(model)} record with these unique values. Returns null if there is none.`,
+    args: [...values, ...(hasStalenessField(model, index) ? [] : [maxStaleness]), ...options],
+  };
+}

@@ -1,0 +1,50 @@
+import type { CompiledSchema } from '../../../../data/models/model.ts';
+import { rootFields } from '../../../../data/models/names.ts';
+import type { ConsistencyOptions } from '../../../../data/service/store.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { orUndefined } from '../../resolvers/arguments.ts';
+import type { RootField } from '../root-field.ts';
+import { toPayload, type WriteResult } from './payload.ts';
+import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
+import { newRecordId } from './record-id.ts';
+import { isTransaction } from './transaction-directive.ts';
+import { transactionResult } from './transaction.ts';
+import { withInputNames } from './renamed-input.ts';
+
+const actions = ['create', 'update', 'delete'] as const;
+
+/** Returns the create, update and delete fields of every model. */
+export function mutationResolvers({ models }: CompiledSchema): readonly RootField[] {
+  const all = models.flatMap((model) =>
+    actions.map((action): TypedMutation => ({ name: rootFields(model)[action], model, action })),
+  );
+  const mutations = new Map(all.map((mutation) => [mutation.name, mutation]));
+  return all.map((mutation) => ({
+    name: mutation.name,
+    kind: mutation.action,
+    model: mutation.model.name,
+    async run(options, args, context, info) {
+      const result = await (isTransaction(info)
+        ? transactionResult({ mutations, options, context, info })
+        : writeRecord(mutation, args, { options, context }));
+      return toPayload(mutation.model, result, options);
+    },
+  }));
+}
+
+function writeRecord(
+  mutation: TypedMutation,
+  args: MutationArguments,
+  { options, context }: { options: ConsistencyOptions; context: RequestContext },
+): Promise<WriteResult> {
+  const { store, principal } = context;
+  const idempotencyKey = orUndefined(args.idempotencyKey);
+  const generateId = (input: string, expectedId: string | undefined) =>
+    newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input, expectedId });
+  const write = { ...planWrite(mutation, args, generateId), idempotencyKey };
+  const writing = store.write({ caller: principal, options }, write);
+  if (!mutation.model.apiShape) return writing;
+  return writing.catch((error: unknown) => {
+    throw withInputNames(error, mutation.model, args.input);
+  });
+}

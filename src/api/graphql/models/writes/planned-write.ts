@@ -1,0 +1,75 @@
+import { badInput } from '../../../../base/errors.ts';
+import type { Model } from '../../../../data/models/model.ts';
+import { memberOf, type Members } from '../../../../data/models/validation/misfit.ts';
+import type { RecordWrite } from '../../../../data/service/records/record-write.ts';
+import { checkKey } from '../../../../data/metadata/keyspaces/key-checks.ts';
+import type { TransactionWrite } from '../../../../data/service/store.ts';
+import { orUndefined } from '../../resolvers/arguments.ts';
+import { encodeEdits, encodeRecord } from './encode-input.ts';
+import { canonicalInput, timeOfKey, unexpectedIdError } from './record-id.ts';
+import { toStoredInput } from './renamed-input.ts';
+
+/** A generated root field of `Mutation`. */
+export interface TypedMutation {
+  readonly name: string;
+  readonly model: Model;
+  readonly action: RecordWrite['action'];
+}
+
+export interface MutationArguments {
+  readonly id?: string;
+  readonly input?: Members;
+  readonly expectedId?: string | null;
+  readonly context?: string | null;
+  readonly ttlSeconds?: number | null;
+  readonly idempotencyKey?: string | null;
+}
+
+/**
+ * Translates a typed mutation to the store's write. It reads nothing, so a retry gives the same write and has the same
+ * fingerprint. Throws BAD_USER_INPUT.
+ */
+export function planWrite(
+  { model, action }: TypedMutation,
+  args: MutationArguments,
+  generateId: (input: string, expectedId: string | undefined) => string,
+): TransactionWrite {
+  const { name: keyspace, shape } = model;
+  const { input: given = {} } = args;
+  const input = toStoredInput(model, given);
+  if (action === 'create') {
+    const id = orUndefined(memberOf(given, 'id') as string | null | undefined);
+    const value = encodeRecord(shape, input);
+    const expectedId = orUndefined(args.expectedId);
+    if (expectedId !== undefined && id !== undefined)
+      throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
+    // A client hashes the names that it sends, also if it queued the creation before a rename.
+    const hashed = shape.isGenerated ? canonicalInput({ ...given, id: undefined }) : '';
+    const key = id === undefined ? generateId(hashed, expectedId) : checkKey(id, 'input.id');
+    const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
+    const record = { action, shape, isKeyGenerated: id === undefined, keyTimeMs };
+    return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
+  }
+  const key = checkKey(args.id ?? '', 'id');
+  const target = { keyspace, key, record: { action, shape }, context: orUndefined(args.context) };
+  if (action === 'delete') return { ...target, kind: 'delete' };
+  if (model.settings['conflicts'] === 'LAST_WRITE_WINS')
+    return { ...target, kind: 'put', value: encodeReplacement(model, input) };
+  return { ...target, kind: 'update', changes: encodeEdits(shape, input) };
+}
+
+/**
+ * Without merging or consensus, a partial update would have to write back the fields that it read, and would undo a
+ * concurrent change to them.
+ */
+function encodeReplacement({ name, shape }: Model, input: Members): string {
+  const field = shape.fields.find(
+    (candidate) => candidate.merge !== undefined || memberOf(input, candidate.name) === undefined,
+  );
+  if (!field) return encodeRecord(shape, input);
+  const problem = field.merge
+    ? `cannot change the ${field.merge} "${field.name}". Use`
+    : `must give every field; "${field.name}" is missing. To change single fields, use`;
+  const message = `Model ${name} uses LAST_WRITE_WINS, so an update replaces the whole record and ${problem} a model with conflicts: MERGE.`;
+  throw badInput(message, field.name);
+}

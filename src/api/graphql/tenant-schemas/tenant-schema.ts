@@ -1,0 +1,199 @@
+import type { DocumentNode, GraphQLError, GraphQLSchema } from 'graphql';
+import { StoreError } from '../../../base/errors.ts';
+import type { Steps } from '../../../base/runtime/time-slices.ts';
+import type { PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
+import type { Role } from '../../../security/tenancy/principal.ts';
+import { measureDocument, type DocumentMetrics } from '../documents/document-metrics.ts';
+import { validateDocument } from '../documents/documents.ts';
+import { typedSizing, type Sizing } from '../documents/field-sizes.ts';
+import { createRunner, type Runner } from '../execution/runner.ts';
+import { acceptHostContext } from '../extensions/host-context.ts';
+import { servedApi, type Api, type ServedApi } from '../models/endpoints/served-api.ts';
+import { buildModelSchema, createModelSchema } from '../models/model-schema.ts';
+import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts';
+import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
+import { meterListRelations } from './list-relations.ts';
+import { withFormerRelations } from '../models/endpoints/former-relations.ts';
+
+type Variables = Readonly<Record<string, unknown>>;
+
+export interface TenantSchemaOptions {
+  readonly introspection: 'everything' | 'by role';
+  readonly compiled: boolean;
+  /** Whether resolvers can be called with Yoga's context. */
+  readonly isExtended: boolean;
+  /** The gateway's limit on the cost of an operation. */
+  readonly maxCost: number;
+  /** The memory that one schema may take. */
+  readonly maxBytes: number;
+  /** Called after `bytes` has changed. */
+  readonly onResize: (resized: TenantSchema) => void;
+}
+
+export type Source = Pick<TenantSchema, 'tenant' | 'api' | 'base' | 'pushed'>;
+
+/** The results that are derived from a schema on demand. They are dropped together. */
+interface Derived {
+  readonly runner: Runner;
+  readonly errors: WeakMap<DocumentNode, readonly GraphQLError[]>;
+  readonly metrics: WeakMap<DocumentNode, DocumentMetrics>;
+  documentBytes: number;
+}
+
+/** Beyond this, a tenant's derived results start over, so that its documents cannot evict other tenants' schemas. */
+const maxDocumentBytes = 4 * 1_048_576;
+
+/**
+ * One version of one tenant's executable schema at one endpoint, with everything that is derived from it.
+ *
+ * Parsed documents are shared between tenants. Results about them are therefore kept in this object's weak maps and
+ * never with `memoize`, which would store them on the document and outlive the schema.
+ */
+export class TenantSchema {
+  readonly tenant: string;
+  readonly api: Api;
+  /** The gateway's schema, or a plugin's replacement for it. */
+  readonly base: GraphQLSchema;
+  readonly pushed: PushedSchema;
+  /** `base` and the pushed models, with the names that they have in `schema`. */
+  readonly served: ServedApi;
+  readonly schema: GraphQLSchema;
+  readonly isFallback: boolean;
+  readonly visible: VisibleSchemas;
+  readonly #options: TenantSchemaOptions;
+  readonly #sizing: Sizing;
+  readonly #schemaBytes: number;
+  #roleBytes = 0;
+  #maxRoleBytes: number | undefined;
+  #derived: Derived;
+  /** The variant of `withFormerRelations`, once it is needed. Null if there is none, or no room for it. */
+  #fallback: TenantSchema | null | undefined;
+
+  constructor(
+    source: Source,
+    options: TenantSchemaOptions,
+    parts: Partial<Pick<TenantSchema, 'served' | 'schema' | 'isFallback'>> = {},
+  ) {
+    const { pushed } = source;
+    this.tenant = source.tenant;
+    this.api = source.api;
+    this.base = source.base;
+    this.pushed = pushed;
+    this.#options = options;
+    this.served = parts.served ?? servedApi(this.api, this.base, pushed.compiled);
+    this.isFallback = parts.isFallback ?? false;
+    const { base, compiled } = this.served;
+    this.schema = parts.schema ?? createModelSchema(base, compiled);
+    this.#sizing = typedSizing(this.schema, base, compiled);
+    meterListRelations(this.schema, compiled, {
+      sizing: this.#sizing,
+      maxCost: options.maxCost,
+    });
+    if (options.isExtended) acceptHostContext(this.schema, base);
+    this.#schemaBytes = estimateSchemaBytes(this.schema, base, pushed);
+    this.visible = createVisibleSchemas(options.introspection, (roleSchema) => {
+      const bytes = estimateRoleBytes(roleSchema);
+      if (this.bytes + bytes > options.maxBytes) this.#dropRoles();
+      this.#roleBytes += bytes;
+      options.onResize(this);
+    });
+    this.#derived = this.#createDerived();
+  }
+
+  /** Like the constructor, but can pause. */
+  static *build(source: Source, options: TenantSchemaOptions): Steps<TenantSchema> {
+    const served = servedApi(source.api, source.base, source.pushed.compiled);
+    yield;
+    const schema = yield* buildModelSchema(served.base, served.compiled);
+    yield;
+    return new TenantSchema(source, options, { served, schema });
+  }
+
+  /** The estimated memory use. It never shrinks when a document is garbage collected, so it errs on the high side. */
+  get bytes(): number {
+    const { documentBytes } = this.#derived;
+    return this.#schemaBytes + this.#roleBytes + documentBytes + (this.#fallback?.bytes ?? 0);
+  }
+
+  get runner(): Runner {
+    return this.#derived.runner;
+  }
+
+  /** See `VisibleSchemas.prepare`. Throws LIMIT_EXCEEDED if there is no room for even one role's schema. */
+  prepareRole(role: Role): Steps<void> | undefined {
+    const steps = this.visible.prepare(this.schema, role);
+    if (!steps) return undefined;
+    const { maxBytes } = this.#options;
+    this.#maxRoleBytes ??= estimateRoleBytes(this.schema);
+    const bytes = this.#schemaBytes + (this.#fallback?.bytes ?? 0) + this.#maxRoleBytes;
+    if (bytes <= maxBytes) return steps;
+    throw schemaTooLargeError(
+      'answer introspection or explain an invalid document',
+      bytes,
+      maxBytes,
+    );
+  }
+
+  #dropRoles(): void {
+    this.visible.dropRoles();
+    this.#roleBytes = 0;
+  }
+
+  /** Returns this schema, unless the document is valid only with the earlier names of related models. */
+  variantFor(document: DocumentNode): TenantSchema {
+    if (this.validate(document).length === 0) return this;
+    return this.fallback?.validate(document).length === 0 ? this.fallback : this;
+  }
+
+  get fallback(): TenantSchema | undefined {
+    if (this.#fallback === undefined) {
+      const maxBytes = this.#options.maxBytes / 2;
+      const compiled =
+        this.#schemaBytes > maxBytes ? undefined : withFormerRelations(this.served.compiled);
+      const options = { ...this.#options, maxBytes, onResize: () => this.#options.onResize(this) };
+      if (compiled && this.bytes > maxBytes) this.#dropRoles();
+      this.#fallback = compiled
+        ? new TenantSchema(this, options, {
+            served: { ...this.served, compiled },
+            isFallback: true,
+          })
+        : null;
+    }
+    return this.#fallback ?? undefined;
+  }
+
+  validate(document: DocumentNode): readonly GraphQLError[] {
+    const cached = this.#derived.errors.get(document);
+    if (cached) return cached;
+    const errors = validateDocument(this.schema, document);
+    if (this.#derived.documentBytes > maxDocumentBytes) this.#derived = this.#createDerived();
+    this.#derived.errors.set(document, errors);
+    this.#derived.documentBytes += estimateDocumentBytes(document, errors);
+    this.#options.onResize(this);
+    return errors;
+  }
+
+  measure(document: DocumentNode, variables: Variables): DocumentMetrics {
+    const cached = this.#derived.metrics.get(document);
+    if (cached) return cached;
+    const size = measureDocument(document, variables, this.#sizing);
+    if (!size.costNeedsVariables) this.#derived.metrics.set(document, size);
+    return size;
+  }
+
+  #createDerived(): Derived {
+    this.visible.clear();
+    return {
+      runner: createRunner(this.visible, this.schema, this.#options.compiled),
+      errors: new WeakMap(),
+      metrics: new WeakMap(),
+      documentBytes: 0,
+    };
+  }
+}
+
+export function schemaTooLargeError(task: string, bytes: number, maxBytes: number): StoreError {
+  const limit = Math.floor(maxBytes);
+  const message = `The tenant's schema is too large for this gateway to ${task}: that needs about ${bytes} bytes of memory (limit ${limit}). Remove some models or fields, or give the gateway a larger heap.`;
+  return new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false });
+}

@@ -1,0 +1,403 @@
+import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
+import type { Model, ModelIndex } from '../../data/models/model.ts';
+import { idColumn } from '../../data/queries/conditions.ts';
+import {
+  idsIn,
+  joinOf,
+  leadingRelations,
+  relationsIn,
+  replaceRelations,
+  withIds,
+  type Join,
+} from '../../data/queries/joins.ts';
+import { matches, type Row } from '../../data/queries/matches.ts';
+import { memberBytes } from '../../data/queries/page-collector.ts';
+import {
+  adviseIndex,
+  orderings,
+  planQuery,
+  type Plan,
+  type PlanOptions,
+} from '../../data/queries/plan.ts';
+import type { Filter, Query, RelatedFilter } from '../../data/queries/query.ts';
+import type { Workspace } from '../../security/quotas/gateway-budget.ts';
+import type { Clock } from '../../base/runtime/clock.ts';
+import { mapInSlices } from '../../base/runtime/time-slices.ts';
+import { maxBatchSize } from '../../data/service/request/validation.ts';
+import type { Entry } from '../../data/service/store.ts';
+import { decodedBytes } from './decode-values.ts';
+import { Exhausted, hold, type ScanBudget } from './budget.ts';
+import { lengthOf, type QueryReads } from './reads.ts';
+import { toRow } from './rows.ts';
+import { OpenScan } from './scan.ts';
+
+export interface PlanReport {
+  readonly model: string;
+  /** Undefined if the query read keys. A union of several indexes lists them, separated by commas. */
+  readonly index: string | undefined;
+  /** True if the query may have to read the whole model. A page that needs no filter or sort does not. */
+  readonly isFullScan: boolean;
+  examined: number;
+  /** The `@index` directive that would help. */
+  readonly advice?: string | undefined;
+}
+
+export interface Planned {
+  readonly query: Pick<Query, 'filter' | 'order'>;
+  readonly plan: Plan;
+  readonly order: NonNullable<PlanOptions['order']>;
+}
+
+export interface Examined {
+  readonly entry: Entry;
+  readonly row: Row;
+  /** The memory of the entry and the row. */
+  readonly bytes: number;
+  isMatch: boolean | undefined;
+}
+
+/** A planned query and the consumer of its matches. */
+export interface Task extends Planned {
+  /** Set if the task needs only IDs. It is the part of a record that each one counts as. */
+  readonly keyWeight?: number | undefined;
+  /** Required with `keyWeight`. Takes the matches that the store returned as bare keys. */
+  addKeys?(keys: readonly string[]): void;
+  /** Returns the scans to read next, or none if the task is finished. */
+  next(): readonly OpenScan[];
+  /** The size of a scan's first read. Default: a share of one call. */
+  readonly firstSize?: number | undefined;
+  /** Takes a match. Those of one scan arrive in its order. */
+  add(record: Examined): void;
+  /** Called after the matches of a batch, with its last record, which need not match. */
+  endBatch?(scan: OpenScan, last: Examined | undefined): void;
+}
+
+export interface ExecutionDeps {
+  readonly models: ReadonlyMap<string, Model>;
+  readonly clock: Clock;
+  readonly reads: QueryReads;
+  readonly budget: ScanBudget;
+  readonly memory: Workspace;
+  /** Throws FORBIDDEN if the caller's credential excludes the model. */
+  readonly indexesOf: (model: Model) => Promise<readonly ModelIndex[]>;
+  readonly maxPageSize: number;
+  readonly report: (plan: PlanReport) => void;
+}
+
+interface Step {
+  readonly task: Task;
+  readonly scan: OpenScan;
+  readonly size: number;
+}
+
+/** The rows that one store call asks for, and the part of the field's memory that they may take. */
+const [rowsPerCall, memoryPerCall] = [5_000, 1 / 2];
+/** The approximate memory of an entry without its values, and of a scan. */
+const [entryBytes, scanBytes] = [600, 600];
+const [minFirstSize, maxFirstSize] = [10, 250];
+/** The first size of scans that are read together. Pages of this size share a statement on each replica. */
+const maxSharedSize = 100;
+/** Beyond these, reading a relation first is given up, and each record's relation is checked instead. */
+const leadingLimits = { ranges: 200, records: 5_000 };
+
+interface ReadScope {
+  readonly isRelated: boolean;
+  readonly report: PlanReport;
+}
+
+class CallTooLarge extends Error {}
+
+/** Runs the tasks of one field, and the queries that their relations need. */
+export class Execution {
+  readonly #deps: ExecutionDeps;
+  readonly #reports = new Map<string, PlanReport>();
+  /** For each relation, whether the records behind an ID include a match. */
+  readonly #verdicts = new Map<RelatedFilter, Map<string, boolean>>();
+  #rowsPerCall = rowsPerCall;
+
+  constructor(deps: ExecutionDeps) {
+    this.#deps = deps;
+  }
+
+  /** Plans queries of one model, after reading the relations that they should start from. */
+  async plan(
+    model: Model,
+    queries: readonly Planned['query'][],
+    order: Planned['order'],
+  ): Promise<readonly Planned[]> {
+    const { models, budget, memory, clock, indexesOf } = this.#deps;
+    const indexes = await indexesOf(model);
+    const finding = mapInSlices(clock, queries, (query) => ({
+      query,
+      leading: leadingRelations(models, model, query.filter),
+    }));
+    const led: Planned['query'][] = [];
+    for (const { query, leading } of finding instanceof Promise ? await finding : finding)
+      led.push(leading.length > 0 ? await this.#lead(model, query, leading) : query);
+    return mapInSlices(clock, led, (query) => {
+      const plan = planQuery(model, query, { indexes, order });
+      if (plan.scans.length > 1) {
+        // An empty range takes work too.
+        budget.spend(plan.scans.length - 1);
+        if (budget.left <= 0) throw new Exhausted();
+        hold(memory, scanBytes * plan.scans.length);
+      }
+      return { query, plan, order };
+    });
+  }
+
+  /** Reads records that a task has examined before, and returns those that still match. */
+  async readAgain(model: Model, task: Task, keys: readonly string[]): Promise<readonly Examined[]> {
+    const { reads, clock, memory } = this.#deps;
+    const meter = { add: (bytes: number) => hold(memory, 2 * bytes) };
+    const context = { model, isRelated: false, omitValues: false, meter };
+    const [batch] = await reads.read([{ kind: 'keys', keys }], context);
+    const records = await mapInSlices(clock, batch?.edges ?? [], ({ entry }) =>
+      examine(model, task, entry),
+    );
+    await this.#decideRelations(model, [{ task, records }]);
+    return records.filter(({ isMatch }) => isMatch);
+  }
+
+  /** Reads until no task wants more. Throws `Exhausted`, which leaves each task at the end of a batch. */
+  async run(model: Model, tasks: readonly Task[], isRelated = false): Promise<void> {
+    const [first] = tasks;
+    if (!first) return;
+    const report = this.#reportOf(model, first);
+    try {
+      for (let steps = this.#stepsOf(tasks); steps.length > 0; steps = this.#stepsOf(tasks)) {
+        for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
+          if (this.#deps.budget.left <= 0) throw new Exhausted();
+          if (!(await this.#read(model, call, { isRelated, report }))) break;
+        }
+      }
+    } catch (error) {
+      if (error instanceof Exhausted && report.advice)
+        error.advice.add(`Add ${report.advice} to ${model.name}.`);
+      throw error;
+    }
+  }
+
+  /** Reads grow, so that a filter that rejects most records needs few round trips. */
+  #stepsOf(tasks: readonly Task[]): readonly Step[] {
+    const { budget, maxPageSize } = this.#deps;
+    const wanted: Omit<Step, 'size'>[] = [];
+    for (const task of tasks) for (const scan of task.next()) wanted.push({ task, scan });
+    const shareOfCall = Math.floor(this.#rowsPerCall / wanted.length);
+    const maxSize = wanted.length > 1 ? maxSharedSize : maxFirstSize;
+    const usualSize = Math.min(maxSize, Math.max(minFirstSize, shareOfCall));
+    return wanted.map(({ task, scan }) => {
+      const grown = Math.min(maxPageSize, Math.max(4 * scan.lastSize, minFirstSize));
+      const size = scan.lastSize === 0 ? (task.firstSize ?? usualSize) : grown;
+      // Checking relations takes a part of the budget too.
+      const weight = relationsIn(task.query.filter).length > 0 ? 4 : (task.keyWeight ?? 1);
+      const affordable = Math.max(1, Math.floor(budget.left / weight / wanted.length));
+      return { task, scan, size: scan.clamp(Math.min(size, affordable, this.#rowsPerCall)) };
+    });
+  }
+
+  /** Returns false if the records were too large to hold together. Later calls then ask for fewer. */
+  async #read(model: Model, steps: readonly Step[], scope: ReadScope): Promise<boolean> {
+    const { memory } = this.#deps;
+    const rows = steps.reduce((sum, { size }) => sum + size, 0);
+    let heldBytes = 0;
+    const holdBatch = (bytes: number): void => {
+      if (rows > 1 && heldBytes + bytes > memoryPerCall * memory.maxBytes) throw new CallTooLarge();
+      if (!memory.resize(bytes)) throw rows > 1 ? new CallTooLarge() : new Exhausted('memory');
+      heldBytes += bytes;
+    };
+    try {
+      await this.#examine(model, steps, { ...scope, holdBatch });
+      return true;
+    } catch (error) {
+      if (!(error instanceof CallTooLarge)) throw error;
+      this.#rowsPerCall = Math.ceil(rows / 4);
+      return false;
+    } finally {
+      memory.resize(-heldBytes);
+    }
+  }
+
+  /** Reads one batch for each step, and passes it to its task. No task gets any if `holdBatch` throws. */
+  async #examine(
+    model: Model,
+    steps: readonly Step[],
+    { isRelated, report, holdBatch }: ReadScope & { holdBatch: (bytes: number) => void },
+  ): Promise<void> {
+    const { reads, budget, clock } = this.#deps;
+    const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
+    const meter = { add: (bytes: number) => holdBatch(2 * bytes) };
+    const requests = steps.map(({ scan, size }) => scan.nextRead(size));
+    const batches = await reads.read(requests, { model, isRelated, omitValues, meter });
+    const results = [];
+    for (const [at, step] of steps.entries()) {
+      const batch = batches[at];
+      if (!batch) throw new Error('a read has no result');
+      const examining = mapInSlices(clock, step.scan.entriesOf(batch), (entry) => {
+        const record = examine(model, step.task, entry);
+        holdBatch(record.bytes - 2 * valueBytes(entry.cell));
+        return record;
+      });
+      const records = examining instanceof Promise ? await examining : examining;
+      const pause = reads.pause();
+      if (pause) await pause;
+      results.push({ ...step, batch, records });
+    }
+    for (const { task, scan, size, batch } of results) {
+      const count = scan.scan.source.kind === 'keys' ? size : lengthOf(batch);
+      budget.spend(count, task.keyWeight);
+      report.examined += count;
+    }
+    if (results.some(({ records }) => records.some(({ isMatch }) => isMatch === undefined)))
+      await this.#decideRelations(model, results);
+    const deliveries = results.flatMap(({ task, scan, size, batch, records }) => [
+      ...records.filter(({ isMatch }) => isMatch).map((record) => () => task.add(record)),
+      () => {
+        scan.advance(batch, size);
+        task.endBatch?.(scan, records.at(-1));
+        if (batch.bareKeys) task.addKeys?.(batch.bareKeys);
+      },
+    ]);
+    const delivering = mapInSlices(clock, deliveries, (deliver) => deliver());
+    if (delivering instanceof Promise) await delivering;
+  }
+
+  /** Checks one relation at a time, for all records that are still undecided. */
+  async #decideRelations(
+    model: Model,
+    results: readonly { task: Task; records: readonly Examined[] }[],
+  ): Promise<void> {
+    let open = results.flatMap(({ task, records }) =>
+      records
+        .filter(({ isMatch }) => isMatch === undefined)
+        .map((record) => ({ record, filter: task.query.filter })),
+    );
+    const joins = new Map<RelatedFilter, Join>();
+    for (const related of new Set(
+      [...new Set(open.map(({ filter }) => filter))].flatMap(relationsIn),
+    )) {
+      const join = joinOf(this.#deps.models, model, related);
+      const ids = open.flatMap(({ record }) => idsIn(record.row, join.own));
+      await this.#checkIds(related, join, ids);
+      joins.set(related, join);
+      await mapInSlices(this.#deps.clock, open, ({ record, filter }) => {
+        record.isMatch = matches(filter, record.row, (one) => {
+          const own = joins.get(one)?.own;
+          return own && idsIn(record.row, own).some((id) => this.#verdicts.get(one)?.get(id));
+        });
+      });
+      open = open.filter(({ record }) => record.isMatch === undefined);
+    }
+  }
+
+  async #checkIds(related: RelatedFilter, join: Join, all: readonly string[]): Promise<void> {
+    const { target, theirs } = join;
+    const verdicts = this.#verdicts.get(related) ?? new Map<string, boolean>();
+    this.#verdicts.set(related, verdicts);
+    const ids = [...new Set(all)].filter((id) => !verdicts.has(id));
+    if (ids.length === 0) return;
+    if (ids.length > this.#deps.budget.left) throw new Exhausted();
+    for (const id of ids) hold(this.#deps.memory, memberBytes(id));
+    // A `@belongsTo` reads all its keys in one query. A `@hasMany` has one for each parent, which ends at a match.
+    const isByKey = theirs === idColumn;
+    const queries = (isByKey ? [ids] : ids.map((id) => [id])).map((some) => {
+      const filter: Filter = { kind: 'and', filters: [withIds(theirs, some), related.filter] };
+      return { filter, order: [] };
+    });
+    const found = new Set<string>();
+    const tasks = (await this.plan(target, queries, 'ignored')).map((planned, at): Task => {
+      const parent = isByKey ? undefined : ids[at];
+      const task = forEachMatch(planned, (row) => found.add(parent ?? row.id));
+      if (parent === undefined) return { ...task, firstSize: maxBatchSize };
+      const firstSize = planned.plan.scans.every(({ isExact }) => isExact) ? 1 : minFirstSize;
+      return { ...task, firstSize, next: () => (found.has(parent) ? [] : task.next()) };
+    });
+    await this.run(target, tasks, true);
+    for (const id of ids) verdicts.set(id, found.has(id));
+  }
+
+  /** Replaces relations with the IDs that satisfy them, unless there are too many. */
+  async #lead(
+    model: Model,
+    query: Planned['query'],
+    leading: readonly RelatedFilter[],
+  ): Promise<Planned['query']> {
+    const replacements = new Map<Filter, Filter>();
+    for (const related of leading) {
+      const { target, own, theirs } = joinOf(this.#deps.models, model, related);
+      const maxIds = own === idColumn ? leadingLimits.records : leadingLimits.ranges;
+      const maxRecords = Math.min(leadingLimits.records, this.#deps.budget.left / 4);
+      const [planned] = await this.plan(target, [{ filter: related.filter, order: [] }], 'ignored');
+      if (!planned) return query;
+      const ids = new Set<string>();
+      const task = forEachMatch(planned, (row) => {
+        for (const id of idsIn(row, theirs)) ids.add(id);
+      });
+      const isTooWide = (): boolean => ids.size > maxIds || countOf(task.scans) >= maxRecords;
+      const firstSize = Math.ceil(Math.min(maxFirstSize, maxRecords));
+      const next = () => (isTooWide() ? [] : task.next());
+      await this.run(target, [{ ...task, firstSize, next }], true);
+      if (task.next().length > 0 || ids.size > maxIds) return query;
+      replacements.set(related, withIds(own, [...ids]));
+    }
+    return { ...query, filter: replaceRelations(query.filter, replacements) };
+  }
+
+  /** The queries that run together differ only in their parent, so they share a report. */
+  #reportOf(model: Model, { query, plan, order }: Planned): PlanReport {
+    const names = plan.scans.flatMap(({ source }) => (source.kind === 'index' ? source.index : []));
+    const index = [...new Set(names)].join(', ') || undefined;
+    const isCovered =
+      plan.ordering === orderings.complete && plan.scans.every((one) => one.isExact);
+    const isFullScan = plan.narrowing === 0 && (order === 'ignored' || !isCovered);
+    const id = `${model.name} ${index} ${isFullScan}`;
+    const known = this.#reports.get(id);
+    if (known) return known;
+    const advice = isCovered ? undefined : adviseIndex(model, query, order);
+    const report = { model: model.name, index, isFullScan, examined: 0, ...(advice && { advice }) };
+    this.#reports.set(id, report);
+    this.#deps.report(report);
+    return report;
+  }
+}
+
+/** Returns a task that reads all its scans to their end. A record that two of them list is passed twice. */
+export function forEachMatch(
+  planned: Planned,
+  use: (row: Row) => unknown,
+): Task & { scans: readonly OpenScan[] } {
+  const scans = planned.plan.scans.map((scan) => new OpenScan(scan));
+  return {
+    ...planned,
+    scans,
+    next: () => scans.filter(({ isDone }) => !isDone),
+    add: ({ row }) => void use(row),
+  };
+}
+
+export function countOf(scans: readonly OpenScan[]): number {
+  return scans.reduce((sum, { count }) => sum + count, 0);
+}
+
+const undecided = (): undefined => undefined;
+
+function examine({ shape }: Model, { keyWeight, query }: Task, entry: Entry): Examined {
+  const row = keyWeight === undefined ? toRow(shape, entry) : { id: entry.key, values: {} };
+  const bytes = entryBytes + 2 * valueBytes(entry.cell) + decodedBytes(row.values);
+  const isMatch = keyWeight !== undefined || matches(query.filter, row, undecided);
+  return { entry, row, bytes, isMatch };
+}
+
+function* splitIntoCalls(steps: readonly Step[], maxRows: number): Generator<readonly Step[]> {
+  let call: Step[] = [];
+  let rows = 0;
+  for (const step of steps) {
+    if (call.length === maxBatchSize || (call.length > 0 && rows + step.size > maxRows)) {
+      yield call;
+      [call, rows] = [[], 0];
+    }
+    call.push(step);
+    rows += step.size;
+  }
+  yield call;
+}

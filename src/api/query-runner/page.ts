@@ -1,0 +1,239 @@
+import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
+import { PageCollector, type PageSize, type Sortable } from '../../data/queries/page-collector.ts';
+import { orderings, type Plan } from '../../data/queries/plan.ts';
+import { frontierOf, placeOf } from '../../data/queries/scan-marks.ts';
+import type { Mark, SortOrder } from '../../data/queries/sort-order.ts';
+import type { Workspace } from '../../security/quotas/gateway-budget.ts';
+import { shownBytesOf } from '../../data/service/records/shown-size.ts';
+import type { Entry, Page } from '../../data/service/store.ts';
+import { hold } from './budget.ts';
+import { digestOf, type Position, type QueryCursors } from './cursors.ts';
+import { countOf, type Examined, type Planned, type Task } from './execution.ts';
+import { OpenScan } from './scan.ts';
+
+/** The state that the pages of one field share. `start` and `end` are in the order of filling. */
+export interface PageRequest {
+  readonly order: SortOrder;
+  readonly size: PageSize;
+  /** True if removed fields do not count toward `size`. */
+  readonly isForUser: boolean;
+  readonly start: Position | undefined;
+  readonly end: Position | undefined;
+  readonly cursors: QueryCursors;
+  readonly isLate: () => boolean;
+  /** Identifies the current build of an index, to which the store's cursors are bound. */
+  readonly indexIdOf: (name: string) => string | undefined;
+  readonly memory: Workspace;
+  /** The memory of the records on the pages, and of those that wait for their place. */
+  readonly held: { bytes: number };
+}
+
+type Item = Sortable<Entry>;
+
+const maxPageSize = 1_000;
+const minFilteredSize = 50;
+
+/** Fills one page. Each scan has a frontier, and the matches up to the lowest one have their final place. */
+export class PageTask implements Task {
+  readonly query: Planned['query'];
+  readonly plan: Plan;
+  readonly order: Planned['order'];
+  readonly firstSize: number | undefined;
+  readonly #request: PageRequest;
+  readonly #maxSorted: number;
+  readonly #collector: PageCollector<Item>;
+  readonly #progress = new Map<OpenScan, { frontier: Mark; lastKey?: Mark }>();
+  #heldBytes = 0;
+
+  /** The task gives up once it has read `maxSorted` records. */
+  constructor({ query, plan, order }: Planned, request: PageRequest, maxSorted = Infinity) {
+    this.query = query;
+    this.plan = plan;
+    this.order = order;
+    this.firstSize = firstSizeOf(plan, request.size);
+    if (maxSorted < (this.firstSize ?? maxPageSize)) this.firstSize = maxSorted;
+    this.#request = request;
+    this.#maxSorted = maxSorted;
+    this.#collector = new PageCollector(request.order, request.size);
+    const { start, end } = request;
+    for (const scan of plan.scans) {
+      const from = start ? placeOf(scan, request.order, start.mark, 1) : 'all';
+      const to = end ? placeOf(scan, request.order, end.mark, -1) : 'all';
+      if (from === 'none' || to === 'none') continue;
+      const isReverse = scan.isDescending !== request.order.isBackward;
+      const places = [from, to].map((place) => (place === 'all' ? undefined : place));
+      const [lower, upper] = isReverse ? places.reverse() : places;
+      const open = new OpenScan(scan, { isReverse, lower, upper });
+      open.stoppedAt = start?.skips?.[this.#idOf(open)];
+      this.#progress.set(open, { frontier: start?.mark ?? [] });
+    }
+  }
+
+  get hasGivenUp(): boolean {
+    return this.#hasMore() === undefined && countOf([...this.#progress.keys()]) >= this.#maxSorted;
+  }
+
+  next(): readonly OpenScan[] {
+    if (this.#hasMore() !== undefined || this.hasGivenUp) return [];
+    if (this.#request.isLate() && this.#shortPageEnd()) return [];
+    const last = this.#collector.lastCandidate;
+    const isNeeded = (frontier: Mark): boolean =>
+      !last || this.#request.order.compare(last, frontier) > 0;
+    return this.#unfinished().flatMap(([scan, { frontier }]) => (isNeeded(frontier) ? scan : []));
+  }
+
+  add({ entry, row, bytes: contentBytes }: Examined): void {
+    const { order, start, end } = this.#request;
+    const key = order.keyOf(row);
+    if (start && order.compare(key, start.mark) <= 0) return;
+    if (end && !order.isBeforeEnd(key, end.mark)) return;
+    const bytes = this.#request.isForUser ? shownBytesOf(entry) : valueBytes(entry.cell);
+    this.#collector.add({ id: row.id, key, bytes, content: entry, contentBytes });
+  }
+
+  endBatch(scan: OpenScan, last: Examined | undefined): void {
+    const { order, size, held, memory } = this.#request;
+    const before = this.#progress.get(scan);
+    if (last && before) {
+      const lastKey = order.keyOf(last.row);
+      const reached = frontierOf(scan.scan, order, lastKey, scan.isReverse);
+      const frontier = order.compare(reached, before.frontier) > 0 ? reached : before.frontier;
+      this.#progress.set(scan, { frontier, lastKey });
+    }
+    this.#collector.advance(this.#frontier());
+    // Small records are cheaper to keep than to read again.
+    if (held.bytes + this.#collector.heldBytes - this.#heldBytes > size.bytes)
+      this.#collector.shed();
+    const change = this.#collector.heldBytes - this.#heldBytes;
+    hold(memory, change);
+    held.bytes += change;
+    this.#heldBytes += change;
+  }
+
+  /** The records on the page of which only the sort keys were kept. */
+  get shedIds(): readonly string[] {
+    return this.#collector.items.filter(({ content }) => !content).map(({ id }) => id);
+  }
+
+  /** Takes the records of `shedIds` that still match. One that has moved since it was sorted stays off the page. */
+  restore(records: readonly Examined[]): void {
+    const { order } = this.#request;
+    const byId = new Map(records.map((record) => [record.row.id, record]));
+    for (const item of this.#collector.items) {
+      const record = byId.get(item.id);
+      if (record && order.compare(order.keyOf(record.row), item.key) === 0)
+        item.content = record.entry;
+    }
+  }
+
+  /** Returns undefined if the page is incomplete and cannot end early. */
+  result(): Omit<Page, 'receipt'> | undefined {
+    const { order, size, start, cursors } = this.#request;
+    const hasMore = this.#hasMore();
+    const stop = hasMore === undefined ? this.#shortPageEnd() : undefined;
+    if (hasMore === undefined && !stop) return undefined;
+    const { items } = this.#collector;
+    const edges: QueryEdge[] = [];
+    for (const { content, key } of items)
+      if (content) edges.push(new QueryEdge(content, key, cursors));
+    const last = items.at(-1);
+    const position = stop ?? (last && !last.content ? { mark: last.key } : undefined);
+    // As in a range, a cursor implies that a record existed on its other side.
+    const hasEarlier = start !== undefined || size.offset > 0;
+    const hasLater = hasMore ?? true;
+    const cursor = position && cursors.sign(position);
+    if (!order.isBackward)
+      return {
+        edges,
+        hasNextPage: hasLater,
+        hasPreviousPage: hasEarlier,
+        ...(cursor && { endCursor: cursor }),
+      };
+    return {
+      edges: edges.reverse(),
+      hasNextPage: hasEarlier,
+      hasPreviousPage: hasLater,
+      ...(cursor && { startCursor: cursor }),
+    };
+  }
+
+  #unfinished() {
+    return [...this.#progress].filter(([{ isDone }]) => !isDone);
+  }
+
+  /** Returns undefined once all scans have ended. */
+  #frontier(): Mark | undefined {
+    const { order } = this.#request;
+    let lowest: Mark | undefined;
+    for (const [{ isDone }, { frontier }] of this.#progress)
+      if (!isDone && (!lowest || order.compare(frontier, lowest) < 0)) lowest = frontier;
+    return lowest;
+  }
+
+  /** Returns whether a match follows the page, or undefined if the page or this needs more reads. */
+  #hasMore(): boolean | undefined {
+    const { missing, hasPending, items } = this.#collector;
+    const unfinished = this.#unfinished();
+    if (unfinished.length === 0) return hasPending;
+    if (missing > 0) return undefined;
+    // The next record of an exact scan is a match, so it need not be read.
+    const trustsStore = items.length > 0 && !this.#request.end;
+    const hasNextRow = unfinished.some(([open]) => open.scan.isExact && open.hasNextRow);
+    return hasPending || (trustsStore && hasNextRow) ? true : undefined;
+  }
+
+  /** Returns where to continue, or undefined if the next request would get no further than this one. */
+  #shortPageEnd(): Position | undefined {
+    const { order, start, cursors } = this.#request;
+    const frontier = this.#frontier();
+    if (!frontier || !this.#canEndEarly()) return undefined;
+    const skips: Record<string, string> = {};
+    let hasAdvanced = order.compare(frontier, start?.mark ?? []) > 0;
+    for (const [scan, { lastKey = [] }] of this.#unfinished()) {
+      if (scan.stoppedAt === undefined || order.compare(lastKey, frontier) > 0) continue;
+      const id = this.#idOf(scan);
+      skips[id] = scan.stoppedAt;
+      hasAdvanced ||= scan.stoppedAt !== start?.skips?.[id];
+    }
+    const position = { mark: frontier, ...(Object.keys(skips).length > 0 && { skips }) };
+    return hasAdvanced && cursors.fits(position) ? position : undefined;
+  }
+
+  #canEndEarly(): boolean {
+    return this.#collector.isPastOffset && this.plan.ordering !== orderings.none;
+  }
+
+  #idOf({ scan: { source }, isReverse }: OpenScan): string {
+    return digestOf([
+      source,
+      isReverse,
+      source.kind === 'index' && this.#request.indexIdOf(source.index),
+    ]);
+  }
+}
+
+/** One exact scan reads the same page as the index's own query, so the two share it in the cache. */
+function firstSizeOf({ scans, ordering }: Plan, { offset, limit }: PageSize): number | undefined {
+  if (ordering === orderings.none) return undefined;
+  const needed = Math.max(1, offset + limit);
+  const isCovered = ordering === orderings.complete && scans.every(({ isExact }) => isExact);
+  const size = isCovered ? needed : Math.max(2 * needed, minFilteredSize);
+  return Math.min(size, Math.max(10, Math.ceil((2 * size) / scans.length)), maxPageSize);
+}
+
+/** Signs its cursor lazily, because most operations select only the last one, if any. */
+class QueryEdge {
+  readonly entry: Entry;
+  readonly #mark: Mark;
+  readonly #cursors: QueryCursors;
+
+  constructor(entry: Entry, key: Mark, cursors: QueryCursors) {
+    this.entry = entry;
+    this.#mark = key;
+    this.#cursors = cursors;
+  }
+
+  get cursor(): string {
+    return this.#cursors.sign({ mark: this.#mark });
+  }
+}

@@ -1,0 +1,275 @@
+import { combineReceipts } from '../../replication/coordinator/receipt.ts';
+import { StoreError } from '../../base/errors.ts';
+import type { Model } from '../../data/models/model.ts';
+import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
+import type { Clock } from '../../base/runtime/clock.ts';
+import type { IndexQuery, PageArguments } from '../../data/service/indexes/index-api.ts';
+import { joinTokens } from '../../data/service/join-tokens.ts';
+import { levels } from '../../data/metadata/levels.ts';
+import {
+  abandonedError,
+  requestTimes,
+  withTimeLeft,
+  type RequestTimes,
+  type TimeoutRules,
+} from '../../data/service/request/request-plan.ts';
+import { maxBatchSize } from '../../data/service/request/validation.ts';
+import type {
+  Caller,
+  ClientReceipt,
+  ConsistencyOptions,
+  Entry,
+  Page,
+  Store,
+  StoreResult,
+} from '../../data/service/store.ts';
+import type { ScanBudget } from './budget.ts';
+
+export interface ReadDeps {
+  readonly store: Store;
+  readonly caller: Caller;
+  readonly clock: Clock;
+  readonly timeouts: TimeoutRules;
+}
+
+export type Read =
+  | { readonly kind: 'keys'; readonly keys: readonly string[] }
+  | { readonly kind: 'range'; readonly args: KeyBounds & PageArguments }
+  | { readonly kind: 'index'; readonly index: string; readonly args: IndexQuery };
+
+/** The part of a page that a scan needs. The edges of keys have no cursors. */
+export type Batch = Omit<Page, 'receipt'>;
+
+export function lengthOf({ edges, bareKeys }: Batch): number {
+  return edges.length + (bareKeys?.length ?? 0);
+}
+
+export interface ReadContext {
+  readonly model: Model;
+  /** True for a model that a filter reaches through a relation. */
+  readonly isRelated: boolean;
+  /** True for a count, which needs only keys. */
+  readonly omitValues: boolean;
+  /** Counts the bytes that these reads hold. */
+  readonly meter?: ConsistencyOptions['responseSize'];
+}
+
+/** An index that cannot be read now. The query starts again without it. */
+export class IndexUnavailable extends Error {
+  readonly model: string;
+  readonly index: string;
+
+  constructor(model: string, index: string) {
+    super(`the index ${index} of ${model} is unavailable`);
+    this.model = model;
+    this.index = index;
+  }
+}
+
+/** After this many rows, a query's pages would only push more useful ones out of the read cache. */
+const maxCachedRows = 5_000;
+/** The part of a row that a bare key counts as. */
+const bareKeyWeight = 1 / 4;
+const sliceMs = 10;
+const emptyBatch: Batch = { edges: [], hasNextPage: false, hasPreviousPage: false };
+
+/** The store calls of one field. They run in turn, each with the session of the last, and share a deadline and receipt. */
+export class QueryReads {
+  readonly #deps: ReadDeps;
+  readonly #budget: ScanBudget;
+  readonly #options: ConsistencyOptions;
+  readonly #times: RequestTimes;
+  #receipt: ClientReceipt | undefined;
+  /** The session of a USER's result is encrypted on first use. */
+  #latest: { readonly session?: string | undefined };
+  #rows = 0;
+  #yieldedMs: number;
+
+  constructor(deps: ReadDeps, budget: ScanBudget, options: ConsistencyOptions) {
+    const { clock, timeouts } = deps;
+    this.#deps = deps;
+    this.#budget = budget;
+    this.#options = options;
+    this.#latest = options;
+    // Without a timeout, each call has the default one, and all together the longest.
+    const { timeoutMs = timeouts.requestMaxMs, waitedMs } = options;
+    this.#times = requestTimes({ timeoutMs, waitedMs }, clock, timeouts);
+    this.#yieldedMs = this.#times.startMs;
+  }
+
+  /** Whether half of the time has passed. */
+  get isLate(): boolean {
+    const { startMs, deadlineMs } = this.#times;
+    return this.#deps.clock.monotonicMs() >= (startMs + deadlineMs) / 2;
+  }
+
+  /** Returns one batch for each read. All reads of one index take one call, and so do all keys. */
+  async read(reads: readonly Read[], context: ReadContext): Promise<readonly Batch[]> {
+    const batches = new Map<Read, Batch | undefined>();
+    const finds = reads.filter((read) => read.kind === 'index');
+    for (const [index, group] of Map.groupBy(finds, (read) => read.index)) {
+      const queries = group.map(({ args }) => args);
+      const pages = await this.#find(index, queries, context);
+      group.forEach((read, at) => batches.set(read, pages[at]));
+    }
+    const gets = reads.filter((read) => read.kind === 'keys');
+    const entries = gets.length > 0 ? await this.#get(gets, context) : undefined;
+    for (const read of gets) {
+      const found = read.keys.flatMap((key) => entries?.get(key) ?? []);
+      batches.set(read, { ...emptyBatch, edges: found.map((entry) => ({ entry, cursor: '' })) });
+    }
+    for (const read of reads)
+      if (read.kind === 'range') batches.set(read, await this.#range(read.args, context));
+    const results = reads.map((read) => batches.get(read) ?? emptyBatch);
+    for (const { edges, bareKeys = [] } of results)
+      this.#rows += edges.length + bareKeyWeight * bareKeys.length;
+    return results;
+  }
+
+  /** Returns the receipt and session of all reads. If there was none, an empty one checks the options and gives both. */
+  async finish(model: Model): Promise<StoreResult> {
+    const context = { model, isRelated: false, omitValues: false };
+    if (!this.#receipt) await this.#range({ from: '', to: '' }, context);
+    if (!this.#receipt) throw new Error('an empty range was denied');
+    return { receipt: this.#receipt, session: this.#latest.session ?? '' };
+  }
+
+  /** Waits for other requests if this one may have held the event loop, as it does while its pages are cached. */
+  pause(): Promise<void> | undefined {
+    const { clock } = this.#deps;
+    if (this.#rows < maxBatchSize || clock.monotonicMs() - this.#yieldedMs < sliceMs) return;
+    return clock.sleep(0).then(() => void (this.#yieldedMs = clock.monotonicMs()));
+  }
+
+  async #find(
+    index: string,
+    queries: readonly IndexQuery[],
+    context: ReadContext,
+  ): Promise<readonly Batch[]> {
+    const { store, caller } = this.#deps;
+    const keyspace = context.model.name;
+    const options = this.#optionsFor(context);
+    try {
+      if (queries.length === 1)
+        return [
+          this.#record(await store.find(caller, { keyspace, index, ...queries[0] }, options)),
+        ];
+      const result = await store.findEach(caller, { keyspace, index, queries }, options);
+      this.#latest = result;
+      this.#addReceipts(result.pages.map(({ receipt }) => receipt));
+      return result.pages;
+    } catch (error) {
+      if (context.isRelated && isDenial(error)) return [];
+      throw isIndexProblem(error) ? new IndexUnavailable(keyspace, index) : error;
+    }
+  }
+
+  async #range(args: KeyBounds & PageArguments, context: ReadContext): Promise<Batch> {
+    const { store, caller } = this.#deps;
+    const request = { keyspace: context.model.name, ...args };
+    try {
+      return this.#record(await store.range(caller, request, this.#optionsFor(context)));
+    } catch (error) {
+      // The rules may deny the bounds that the plan chose, and still allow other keys.
+      const isPart = (args.from ?? args.to) !== undefined;
+      if (isDenial(error) && (context.isRelated || isPart)) return emptyBatch;
+      throw error;
+    }
+  }
+
+  /** Returns the records that exist and are visible. */
+  async #get(
+    reads: readonly { keys: readonly string[] }[],
+    context: ReadContext,
+  ): Promise<ReadonlyMap<string, Entry>> {
+    const remaining = [...new Set(reads.flatMap(({ keys }) => keys))];
+    const found = new Map<string, Entry>();
+    while (remaining.length > 0)
+      for (const entry of await this.#getBatch(remaining.splice(0, maxBatchSize), context))
+        if (entry.live.length > 0) found.set(entry.key, entry);
+    return found;
+  }
+
+  /** One key that the rules deny by name fails a `getMany`, and `getEach` then separates it from the others. */
+  async #getBatch(keys: readonly string[], context: ReadContext): Promise<readonly Entry[]> {
+    const { store, caller } = this.#deps;
+    const request = { keyspace: context.model.name, keys };
+    const options = { ...this.#optionsFor(context), isUnlisted: true };
+    try {
+      return this.#record(await store.getMany(caller, request, options)).entries;
+    } catch (error) {
+      if (!isDenial(error)) throw error;
+    }
+    const results = (await store.getEach(caller, request, options)).flatMap((result) => {
+      if (!(result instanceof Error)) return result;
+      if (isDenial(result)) return [];
+      throw result;
+    });
+    if (results.length === 0) return [];
+    const sessions = results.map(({ session }) => session);
+    this.#latest = { session: await joinTokens(store, caller, sessions) };
+    this.#addReceipts(results.map(({ receipt }) => receipt));
+    return results.map(({ entry }) => entry);
+  }
+
+  #optionsFor({ model, isRelated, omitValues, meter }: ReadContext): ConsistencyOptions {
+    const base = this.#options;
+    if (base.isAbandoned?.()) throw abandonedError();
+    const { startMs, deadlineMs } = this.#times;
+    const leftMs = Math.ceil(deadlineMs - this.#deps.clock.monotonicMs());
+    if (leftMs <= 0) throw timeoutError(model, Math.round(deadlineMs - startMs));
+    const options = {
+      ...(isRelated ? relatedOptions(base, model) : base),
+      session: this.#latest.session,
+      omitValues,
+      allowsBareKeys: omitValues,
+      responseSize: meter,
+      onScanned: this.#budget.onScanned,
+      bypassesCache: this.#rows >= maxCachedRows || base.bypassesCache,
+    };
+    return base.timeoutMs === undefined ? options : withTimeLeft(options, leftMs);
+  }
+
+  #record<Result extends StoreResult>(result: Result): Result {
+    this.#latest = result;
+    this.#addReceipts([result.receipt]);
+    return result;
+  }
+
+  /** The result has the weakest level of its reads, which can differ if each model is read at its default. */
+  #addReceipts(more: readonly ClientReceipt[]): void {
+    const all = this.#receipt ? [this.#receipt, ...more] : more;
+    const strength = ({ level }: ClientReceipt): number => (level ? levels[level].strength : 0);
+    const weakest = all.reduce((a, b) => (strength(b) < strength(a) ? b : a));
+    const overlapping = all.every((receipt) => receipt.overlapping);
+    this.#receipt =
+      all.length === 1 ? weakest : { ...combineReceipts(all), level: weakest.level, overlapping };
+  }
+}
+
+/** A related model may forbid stale reads. A current result meets every bound. */
+function relatedOptions(options: ConsistencyOptions, { settings }: Model): ConsistencyOptions {
+  const { minimumReadLevel = 'ONE' } = settings;
+  if (options.maxStalenessMs === undefined || minimumReadLevel === 'ONE') return options;
+  const level = options.level === 'ONE' ? undefined : options.level;
+  return { ...options, level, maxStalenessMs: 0 };
+}
+
+function isDenial(error: unknown): boolean {
+  return error instanceof StoreError && error.code === 'FORBIDDEN';
+}
+
+/** The index is building, has failed, was dropped, or has too many overflow entries. */
+function isIndexProblem(error: unknown): boolean {
+  if (!(error instanceof StoreError)) return false;
+  const { code, details } = error;
+  return code === 'INDEX_BUILDING' || (code === 'BAD_USER_INPUT' && details['field'] === 'index');
+}
+
+function timeoutError({ name }: Model, timeoutMs: number): StoreError {
+  return new StoreError(
+    'READ_TIMEOUT',
+    `The query of ${name} did not finish within ${timeoutMs} ms. Narrow "where", add an index, or raise "timeoutMs".`,
+    { keyspace: name },
+  );
+}

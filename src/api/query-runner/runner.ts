@@ -1,0 +1,332 @@
+import { countEntries } from '../../data/service/records/shown-size.ts';
+import { StoreError } from '../../base/errors.ts';
+import { collationAt, type IndexInput } from '../../replication/indexing/definition.ts';
+import { keyspaceFor } from '../../data/models/model-keyspace.ts';
+import type { Model, ModelIndex } from '../../data/models/model.ts';
+import { joinOf, relationsIn } from '../../data/queries/joins.ts';
+import { memberBytes } from '../../data/queries/page-collector.ts';
+import { orderings, planQuery } from '../../data/queries/plan.ts';
+import type { Filter, GroupedSummary, Query, SummaryRequest } from '../../data/queries/query.ts';
+import { SortOrder } from '../../data/queries/sort-order.ts';
+import { Summarizer } from '../../data/queries/summarizer.ts';
+import type { Workspace } from '../../security/quotas/gateway-budget.ts';
+import { detached } from '../../base/runtime/detached.ts';
+import { memoize } from '../../base/runtime/memoize.ts';
+import type { Random } from '../../base/runtime/random.ts';
+import { mapInSlices } from '../../base/runtime/time-slices.ts';
+import type { PageArguments } from '../../data/service/indexes/index-api.ts';
+import type { Index } from '../../data/metadata/indexes/index-record.ts';
+import { checkInteger, checkPage } from '../../data/service/request/validation.ts';
+import type { ConsistencyOptions, RangeResult, StoreResult } from '../../data/service/store.ts';
+import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
+import type { Principal } from '../../security/tenancy/principal.ts';
+import { Exhausted, hold, ScanBudget } from './budget.ts';
+import { QueryCursors } from './cursors.ts';
+import { Execution, forEachMatch, type Planned, type PlanReport, type Task } from './execution.ts';
+import { PageTask, type PageRequest } from './page.ts';
+import { IndexUnavailable, QueryReads, type ReadDeps } from './reads.ts';
+import { toRow } from './rows.ts';
+
+export interface QueryRunnerDeps extends ReadDeps {
+  readonly caller: Principal;
+  readonly models: ReadonlyMap<string, Model>;
+  readonly maxScannedRecords: number;
+  readonly pageBytes: number;
+  readonly random: Random;
+  /** Returns the memory for one field, which is charged to the caller. */
+  readonly openWorkspace: () => Workspace;
+  /** Charges the caller's quotas for records that were examined. */
+  readonly charge?: (cost: number) => void;
+}
+
+export type SummaryResult = GroupedSummary & StoreResult;
+
+/**
+ * Runs typed queries over the caller's store. The queries of one call must have the same model and order. They are read
+ * together, and their results share a receipt and a session.
+ */
+export interface QueryRunner {
+  /** With `last`, the offset counts from the end. */
+  pages(
+    queries: readonly Query[],
+    page: PageArguments & { offset?: number | undefined },
+    options: ConsistencyOptions,
+  ): Promise<readonly RangeResult[]>;
+  summaries(
+    queries: readonly Query[],
+    request: SummaryRequest,
+    options: ConsistencyOptions,
+  ): Promise<readonly SummaryResult[]>;
+  readonly plans: readonly Readonly<PlanReport>[];
+}
+
+export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
+  const { caller, maxScannedRecords, charge } = deps;
+  const random = caller.role === 'USER' ? deps.random : undefined;
+  const plans: PlanReport[] = [];
+  const operation = { deps, plans, budget: new ScanBudget({ maxScannedRecords, charge, random }) };
+  return {
+    plans,
+    // The response is charged once the workspace has been released, so that nothing counts twice.
+    async pages(queries, page, options) {
+      const pages = await attempt(operation, queries, options, (run) =>
+        readPages(run, queries, page),
+      );
+      for (const { edges } of options.omitValues ? [] : pages)
+        for (const { entry } of edges) countEntries(options.responseSize, entry);
+      return pages;
+    },
+    async summaries(queries, request, options) {
+      const summaries = await attempt(operation, queries, options, (run) =>
+        readSummaries(run, queries, request),
+      );
+      for (const { groupLists } of summaries)
+        for (const { key } of groupLists.flat())
+          options.responseSize?.add(JSON.stringify(key).length);
+      return summaries;
+    },
+  };
+}
+
+interface Operation {
+  readonly deps: QueryRunnerDeps;
+  readonly budget: ScanBudget;
+  readonly plans: PlanReport[];
+}
+
+interface Run {
+  readonly deps: QueryRunnerDeps;
+  readonly budget: ScanBudget;
+  readonly memory: Workspace;
+  readonly model: Model;
+  readonly reads: QueryReads;
+  readonly execution: Execution;
+  /** The model's indexes, as its keyspace has them. */
+  readonly stored: readonly Index[];
+  readonly indexes: readonly ModelIndex[];
+}
+
+/** Runs `work`, and runs it again without each index that turns out to be unavailable. */
+async function attempt<Result>(
+  { deps, budget, plans }: Operation,
+  queries: readonly Query[],
+  options: ConsistencyOptions,
+  work: (run: Run) => Promise<readonly Result[]>,
+): Promise<readonly Result[]> {
+  const { store, caller, models } = deps;
+  const [first] = queries;
+  if (!first) return [];
+  const model = models.get(first.model);
+  if (!model) throw new Error(`there is no model ${first.model}`);
+  authorize(deps, model, first.filter);
+  const reads = new QueryReads(deps, budget, options);
+  const unavailable: IndexUnavailable[] = [];
+  const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
+  const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
+    usableIndexes(of, stored).filter(({ name }) =>
+      unavailable.every((one) => one.model !== of.name || one.index !== name),
+    );
+  const stored = await storedOf(model);
+  for (;;) {
+    const indexes = usable(model, stored);
+    const memory = deps.openWorkspace();
+    const execution = new Execution({
+      models,
+      clock: deps.clock,
+      reads,
+      budget,
+      memory,
+      indexesOf: async (of) => (of === model ? indexes : usable(of, await storedOf(of))),
+      // The store charges a USER for larger pages, which would count them twice.
+      maxPageSize: caller.role === 'USER' ? 500 : 1_000,
+      report: (plan) => plans.push(plan),
+    });
+    try {
+      return await work({ deps, budget, memory, model, reads, execution, stored, indexes });
+    } catch (error) {
+      if (error instanceof Exhausted)
+        throw limitError({ ...deps, memory }, model, error, unavailable);
+      if (!(error instanceof IndexUnavailable)) throw error;
+      unavailable.push(error);
+    } finally {
+      memory.release();
+    }
+  }
+}
+
+/** Checks every model before anything is read, so that a refusal does not depend on the data. */
+function authorize(deps: QueryRunnerDeps, model: Model, filter: Filter): void {
+  authorizeKeyspace(deps.caller, model.name);
+  for (const related of relationsIn(filter))
+    authorize(deps, joinOf(deps.models, model, related).target, related.filter);
+}
+
+const declaredIndexes = memoize((model: Model) => keyspaceFor(model).indexes);
+
+/** During a push, a keyspace can lack an index of the model, or have another one under its name. */
+function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIndex[] {
+  return model.indexes.filter(({ name }, at) => {
+    const [index, declared] = [stored.find((one) => one.name === name), declaredIndexes(model)[at]];
+    return index && declared && !index.failure && definitionOf(index) === definitionOf(declared);
+  });
+}
+
+/** Leaves out the defaults, which `toValues` takes from the keyspace too. */
+const definitionOf = memoize((index: IndexInput) =>
+  index.fields.map((path, at) => `${path} ${collationAt(index, at)}`).join(),
+);
+
+async function readPages(
+  run: Run,
+  queries: readonly Query[],
+  args: Parameters<QueryRunner['pages']>[1],
+): Promise<readonly RangeResult[]> {
+  const { deps, model, execution, reads } = run;
+  const request = await toPageRequest(run, queries[0]?.order ?? [], args);
+  const planned = await execution.plan(model, queries, 'preferred');
+  // A sort suits a small selection. For a large one, a wider scan that is already in order does less work.
+  const maxSorted = Math.ceil(deps.maxScannedRecords / 10);
+  const inOrder = planned.map((one) => orderedAlternative(run, one));
+  let tasks = planned.map((one, at) => new PageTask(one, request, inOrder[at] && maxSorted));
+  let exhausted: Exhausted | undefined;
+  try {
+    await execution.run(model, tasks);
+    if (tasks.some(({ hasGivenUp }) => hasGivenUp)) {
+      tasks = tasks.map((task, at) =>
+        task.hasGivenUp ? new PageTask(inOrder[at] ?? task, request) : task,
+      );
+      await execution.run(model, tasks);
+    }
+  } catch (error) {
+    if (!(error instanceof Exhausted)) throw error;
+    exhausted = error;
+  }
+  for (const task of tasks) {
+    const { shedIds } = task;
+    if (shedIds.length > 0) task.restore(await execution.readAgain(model, task, shedIds));
+  }
+  const pages = tasks.map((task) => task.result());
+  if (!pages.every((page) => page !== undefined)) throw exhausted ?? new Exhausted();
+  const shared = await reads.finish(model);
+  return pages.map((page) => Object.assign(page, shared));
+}
+
+function orderedAlternative(
+  { model, indexes }: Run,
+  { query, plan }: Planned,
+): Planned | undefined {
+  if (plan.ordering === orderings.complete) return undefined;
+  const ordered = planQuery(model, query, { indexes, order: 'required' });
+  if (ordered.ordering !== orderings.complete) return undefined;
+  return { query, plan: ordered, order: 'preferred' };
+}
+
+async function toPageRequest(
+  { deps, model, reads, stored, memory }: Run,
+  fields: Query['order'],
+  args: Parameters<QueryRunner['pages']>[1],
+): Promise<PageRequest> {
+  const { limit, reverse } = checkPage(args.first, args.last);
+  const offset = checkInteger('offset', args.offset, { min: 0, max: deps.maxScannedRecords }) ?? 0;
+  const order = new SortOrder(fields, reverse);
+  const cursors = new QueryCursors(deps.store, deps.caller, model.name, order);
+  const readKey = async (id: string) => {
+    const context = { model, isRelated: false, omitValues: false };
+    const [batch] = await reads.read([{ kind: 'keys', keys: [id] }], context);
+    const entry = batch?.edges[0]?.entry;
+    return entry && order.keyOf(toRow(model.shape, entry));
+  };
+  const { after, before } = args;
+  const lower = after === undefined ? undefined : await cursors.open(after, 'after', readKey);
+  const upper = before === undefined ? undefined : await cursors.open(before, 'before', readKey);
+  return {
+    order,
+    cursors,
+    size: { offset, limit, bytes: deps.pageBytes },
+    isForUser: deps.caller.role === 'USER',
+    start: reverse ? upper : lower,
+    end: reverse ? lower : upper,
+    isLate: () => reads.isLate,
+    indexIdOf: (name) => stored.find((index) => index.name === name)?.id,
+    memory,
+    held: { bytes: 0 },
+  };
+}
+
+/** A count that needs no values may pass more records: most if it need not even remember their IDs. */
+const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
+
+async function readSummaries(
+  { deps, model, execution, reads, budget, memory }: Run,
+  queries: readonly Query[],
+  request: SummaryRequest,
+): Promise<readonly SummaryResult[]> {
+  const isCount = request.aggregates.length === 0 && !request.groupBy;
+  const limits = {
+    maxCandidates: deps.maxScannedRecords,
+    hold: (bytes: number) => hold(memory, bytes),
+  };
+  const parts = (await execution.plan(model, queries, 'ignored')).map((planned) => {
+    const { scans } = planned.plan;
+    const summarizer = new Summarizer(model.shape, request, limits);
+    // Otherwise a record can be in two scans, or move ahead of one.
+    const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
+    const isNew = (id: string): boolean => {
+      if (!seen || seen.has(id)) return !seen;
+      hold(memory, memberBytes(id));
+      seen.add(detached(id));
+      return true;
+    };
+    const all = forEachMatch(planned, (row) => {
+      if (!isNew(row.id)) return;
+      const groups = summarizer.add(row);
+      if (groups < 2) return;
+      budget.spend(groups - 1);
+      if (budget.left >= 0) return;
+      const exhausted = new Exhausted();
+      exhausted.advice.add('A record counts once for each of its groups, so narrow "where".');
+      throw exhausted;
+    });
+    const needsValues = !isCount || scans.some(({ isExact }) => !isExact);
+    const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
+    const addKeys = (keys: readonly string[]): void =>
+      summarizer.addCount((seen ? keys.filter(isNew) : keys).length);
+    const task: Task = needsValues ? all : { ...all, keyWeight, addKeys };
+    return { task, summarizer };
+  });
+  await execution.run(
+    model,
+    parts.map(({ task }) => task),
+  );
+  const shared = await reads.finish(model);
+  return mapInSlices(deps.clock, parts, ({ summarizer }) => ({
+    ...summarizer.result(),
+    ...shared,
+  }));
+}
+
+/** The message has no counts, because a USER may see it. */
+function limitError(
+  { maxScannedRecords, memory }: QueryRunnerDeps & Pick<Run, 'memory'>,
+  { name }: Model,
+  { resource, advice }: Exhausted,
+  unavailable: readonly IndexUnavailable[],
+): StoreError {
+  const limit = resource === 'records' ? maxScannedRecords : memory.maxBytes;
+  const problem =
+    resource === 'records'
+      ? `would examine too many records (limit ${limit} for one operation)`
+      : `would hold too much data (limit ${limit} bytes)`;
+  const remedies = [
+    ...unavailable.map(({ model, index }) => `Index "${index}" of ${model} is not available now.`),
+    ...advice,
+  ];
+  const remedy =
+    remedies.join(' ') ||
+    'Fewer records must match. Add a condition on an indexed field, or split the query into ranges.';
+  return new StoreError('LIMIT_EXCEEDED', `The query of ${name} ${problem}. ${remedy}`, {
+    keyspace: name,
+    limit,
+    retryable: unavailable.length > 0,
+  });
+}

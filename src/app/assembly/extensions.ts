@@ -1,0 +1,101 @@
+import { statSync } from 'node:fs';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { ConfigError } from '../../base/config/config.ts';
+import { isRecord } from '../../base/config/yaml.ts';
+import type { LoadedExtensions } from '../../api/graphql/extensions/extensions.ts';
+import { createExecutableSchema } from '../../api/graphql/schema.ts';
+
+type Exports = Readonly<Record<string, unknown>>;
+
+const exportNames = ['typeDefs', 'resolvers', 'plugins'] as const;
+
+/** Imports the module that the `extensions` setting names. Every error names the file. */
+export async function importExtensions(file: string): Promise<LoadedExtensions> {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (!stats?.isFile()) {
+    const reason = stats ? 'it is not a file' : 'file not found';
+    throw loadError(
+      file,
+      `${reason}. The path must include the file name's suffix, such as ".ts".`,
+    );
+  }
+  const exports = (await import(pathToFileURL(file).href).catch((error: unknown) => {
+    throw loadError(file, describeImportError(error), error);
+  })) as Exports;
+  return toExtensions(selectExports(exports, file), file);
+}
+
+/** Checks the types of extensions that come from untyped code. `source` starts each error message. */
+export function toExtensions(
+  { typeDefs, resolvers, plugins }: Exports,
+  source: string,
+): LoadedExtensions {
+  const problems = [
+    ...(typeDefs === undefined || [typeDefs].flat().every(isTypeDefs)
+      ? []
+      : ['typeDefs: must be a string, a parsed GraphQL document, or a list of those']),
+    ...(resolvers === undefined || [resolvers].flat().every(isRecord)
+      ? []
+      : ['resolvers: must be an object, such as { Query: { hello: () => "world" } }']),
+    ...findPluginProblems(plugins),
+  ];
+  if (problems.length > 0) throw new ConfigError(problems.map((line) => `${source}: ${line}`));
+  return { typeDefs, resolvers, plugins, source } as LoadedExtensions;
+}
+
+/** Throws if the extensions do not form a valid schema with the built-in one. */
+export function checkSchema(extensions: LoadedExtensions): void {
+  createExecutableSchema({ extensions });
+}
+
+function isTypeDefs(value: unknown): boolean {
+  return typeof value === 'string' || (isRecord(value) && value['kind'] === 'Document');
+}
+
+function findPluginProblems(plugins: unknown): readonly string[] {
+  if (plugins === undefined) return [];
+  if (!Array.isArray(plugins)) return ['plugins: must be a list, such as [usePlugin()]'];
+  return plugins.flatMap((plugin: unknown, index) => {
+    // A plugin without hooks is valid, so these two mistakes would otherwise disable one silently.
+    if (typeof plugin === 'function') return `plugins[${index}]: is a function; call it`;
+    if (plugin instanceof Promise) return `plugins[${index}]: is a promise; await it`;
+    return isRecord(plugin) ? [] : `plugins[${index}]: must be a Yoga or Envelop plugin`;
+  });
+}
+
+/** Combines the named exports with the members of the default export. A CommonJS module has both. */
+function selectExports(exports: Exports, file: string): Exports {
+  const defaults = isRecord(exports['default']) ? exports['default'] : {};
+  const all = { ...defaults, ...exports };
+  const normalize = (name: string): string => name.toLowerCase().replace(/s$/, '');
+  for (const name of exportNames) {
+    if (name in defaults && defaults[name] !== all[name])
+      throw loadError(
+        file,
+        `"${name}" is both a named export and in the default export. Remove one.`,
+      );
+    const similar = Object.keys(all).find((other) => normalize(other) === normalize(name));
+    if (similar !== undefined && !(name in all))
+      throw loadError(file, `it exports "${similar}"; did you mean "${name}"?`);
+  }
+  if (exportNames.some((name) => all[name] !== undefined)) return all;
+  throw loadError(
+    file,
+    'it exports none of typeDefs, resolvers and plugins. Export them by name, or in a default export that is an object.',
+  );
+}
+
+/** Adds the first position in the stack trace that is outside Node.js, if there is one. */
+function describeImportError(error: unknown): string {
+  const { name, message, stack } = Object(error) as Partial<Error>;
+  if (message === undefined) return `it threw ${String(error)}`;
+  const description = name === 'Error' ? message : `${String(name)}: ${message}`;
+  const [, path, position] =
+    /(file:\/\/\S+?|(?<=^|[( ])\/\S+?)((?::\d+)+)\)?$/m.exec(stack ?? '') ?? [];
+  if (path === undefined || path === import.meta.url) return description;
+  return `${description} (at ${path.startsWith('file:') ? fileURLToPath(path) : path}${position ?? ''})`;
+}
+
+function loadError(file: string, reason: string, cause?: unknown): Error {
+  return new Error(`Cannot load the extensions in ${file}: ${reason}`, { cause });
+}

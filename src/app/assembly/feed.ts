@@ -1,0 +1,67 @@
+import type { Config } from '../../base/config/config.ts';
+import { signSessionForEntry } from '../../data/service/sessions/session-token.ts';
+import { createFeed, type Feed } from '../../data/feed/feed.ts';
+import type { FeedDeps } from '../../data/feed/feed-options.ts';
+import { isKeyMoving } from '../../data/feed/keyspaces/moves.ts';
+import { startTrimming } from '../../data/feed/trim.ts';
+import type { Clock } from '../../base/runtime/clock.ts';
+import type { Log } from '../../base/runtime/log.ts';
+import type { Metrics } from '../../base/runtime/metrics.ts';
+import type { Random } from '../../base/runtime/random.ts';
+import type { Connections } from './connections.ts';
+import type { AssembledStore } from './store.ts';
+
+export interface AssembledFeed {
+  readonly feed: Feed;
+  sourcesChanged(): void;
+  close(): Promise<void>;
+}
+
+export function openFeed(deps: {
+  clock: Clock;
+  random: Random;
+  config: Config;
+  log: Log;
+  metrics: Metrics;
+  assembled: AssembledStore;
+  store: FeedDeps['store'];
+  connections: Connections;
+}): AssembledFeed {
+  const { clock, random, config, log, metrics, assembled, store, connections } = deps;
+  const { cluster, signer } = assembled;
+  const sources = () => connections.sources;
+  const feed = createFeed({
+    // Use cluster time, because the feed evaluates expiry.
+    clock: assembled.deps.clock,
+    random,
+    log,
+    metrics,
+    signer,
+    sources,
+    store,
+    epoch: () => cluster.topology.epoch,
+    isClearing: () => cluster.topology.move?.stage === 'NEW',
+    isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
+    onMoved: (listener) => cluster.onMoved(listener),
+    replicasOf: (keyspace, key) =>
+      cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
+    regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
+    isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
+    localOutages: () => cluster.localOutages,
+    sessionAfter: (caller, entry) => signSessionForEntry(signer, caller.tenant, entry),
+    settings: {
+      queueEvents: config.limits.subscriptionQueue,
+      retentionMs: config.changeLogHours * 3_600_000,
+    },
+  });
+  const { changeLogHours } = config;
+  const trimming = startTrimming({ clock, random, log, sources, changeLogHours });
+  return {
+    feed,
+    sourcesChanged: () => feed.sourcesChanged(),
+    async close() {
+      trimming.stop();
+      await feed.close();
+    },
+  };
+}

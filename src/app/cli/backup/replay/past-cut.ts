@@ -1,0 +1,92 @@
+import { postgresChangeSource } from '../../../../replication/replica/postgres/changes/change-source.ts';
+import type { ChangeSource } from '../../../../replication/replica/change-source.ts';
+import { parseDateTime } from '../../../../base/runtime/date-time.ts';
+import type { Cut } from '../../../../data/cuts/cut.ts';
+import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
+import { UsageError, stringFlag, type Flags } from '../../args.ts';
+import type { CliContext } from '../../context.ts';
+import type { Databases, OpenDatabases } from '../../databases.ts';
+import { printable } from '../../output/printable.ts';
+import { openBackup } from '../backup-source.ts';
+import { formatTime } from './reach.ts';
+
+/** The first page of a window searches all of it. The server ends a statement after 30 seconds. */
+const queryTimeoutMs = 35_000;
+const maxSkewMs = 60_000;
+const unitsMs: Readonly<Record<string, number>> = {
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+/** The options `--base` and `--at`. */
+export interface PastTime {
+  readonly base: string;
+  readonly resolve: (nowMs: number) => number;
+}
+
+/** Returns undefined if the backup is of the present. */
+export function parsePastTime(flags: Flags): PastTime | undefined {
+  const [base, at] = [stringFlag(flags, 'base'), stringFlag(flags, 'at')];
+  if (base === undefined && at === undefined) return undefined;
+  if (base === undefined || at === undefined)
+    throw new UsageError('--base and --at must be used together.');
+  const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(at) ?? [];
+  const unitMs = unitsMs[unit];
+  if (unitMs) return { base, resolve: (nowMs) => nowMs - Number(count) * unitMs };
+  const atMs = parseDateTime(at);
+  if (atMs !== undefined) return { base, resolve: () => atMs };
+  throw new UsageError(
+    `--at must be a valid time with a UTC offset, such as 2026-03-02T14:05:00+01:00, or an age such as 10m; got "${printable(at)}".`,
+  );
+}
+
+interface PastCutOptions {
+  readonly databases: Databases;
+  readonly deployment: OpenDatabases;
+  readonly timeoutMs: number;
+  readonly isWanted: (keyspace: Keyspace) => boolean;
+}
+
+/** Rebuilds the cut that `backup --at` writes, and reports its mark. */
+export async function openPastCut(
+  { base, resolve }: PastTime,
+  { databases, deployment: { assembled, marks }, timeoutMs, isWanted }: PastCutOptions,
+  ctx: CliContext,
+): Promise<Cut> {
+  // Other commands do not load SQLite.
+  const { replay } = await import('./replay.ts');
+  const nowMs = assembled.deps.clock.nowMs();
+  const atMs = resolve(nowMs);
+  if (atMs > nowMs + maxSkewMs)
+    throw new UsageError(
+      `--at is in the future: it means ${formatTime(atMs)}, and the time is ${formatTime(nowMs)}. Check its UTC offset.`,
+    );
+  const sources = sourcesOf(databases, ctx, timeoutMs);
+  const file = await openBackup(base, ctx);
+  try {
+    const all = await marks.list();
+    const options = { assembled, sources, marks: all, atMs, isWanted };
+    const { cut, mark } = await replay(file, options);
+    ctx.printErr(
+      `Using the mark of ${formatTime(mark.atMs)} (${printable(mark.reason)}), the last one up to ${formatTime(atMs)}.\n`,
+    );
+    const next = all.find((one) => one.atMs > atMs);
+    if (next)
+      ctx.printErr(`The next mark is of ${formatTime(next.atMs)} (${printable(next.reason)}).\n`);
+    return cut;
+  } finally {
+    await file.close();
+  }
+}
+
+export function sourcesOf(
+  { replicas }: Databases,
+  { clock }: CliContext,
+  connectMs: number,
+): ChangeSource[] {
+  return replicas.map(({ id, url }) =>
+    postgresChangeSource({ id, url, clock, connectMs, queryTimeoutMs }),
+  );
+}

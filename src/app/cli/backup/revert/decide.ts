@@ -1,0 +1,115 @@
+/** Decides what a revert does with one key. It does no I/O. */
+import { memberTexts } from '../../../../base/json/source.ts';
+import { objectText } from '../../../../base/json/tree.ts';
+import type { RecordShape } from '../../../../data/models/model.ts';
+import { findMisfit, findRefusal } from '../../transfer/import/model-rows.ts';
+import { isStored, type Version } from '../../transfer/import/versions.ts';
+import type { Row } from '../../transfer/row.ts';
+import { withoutStrayMembers } from '../../transfer/typed/stray-members.ts';
+import type { Candidate } from './saved-keys.ts';
+import type { Target } from './targets.ts';
+
+/**
+ * A write, named as the report counts it. `relinked` sets only the fields that SET_NULL has cleared. `unchanged` and
+ * `kept` write a child's current value again, so that a cascade that is still running cannot delete it.
+ */
+export type Action = 'restored' | 'replaced' | 'deleted' | 'relinked' | 'unchanged' | 'kept';
+
+export interface Decision {
+  readonly action: Action | 'expired';
+  /** The versions that the key should have. */
+  readonly versions: readonly Version[];
+}
+
+export interface Policy {
+  readonly onlyDeleted: boolean;
+  readonly keepsNew: boolean;
+  readonly nowMs: number;
+}
+
+export function isNoop(action: string): action is 'unchanged' | 'kept' | 'expired' {
+  return action === 'unchanged' || action === 'kept' || action === 'expired';
+}
+
+export function decide(
+  candidate: Candidate,
+  stored: readonly Version[],
+  { target, onlyDeleted, keepsNew, nowMs }: Policy & { readonly target: Target },
+): Decision {
+  const { isInScope, isDescendant } = candidate;
+  const unexpired = candidate.versions.filter(({ expiresAtMs }) => expiresAtMs > nowMs);
+  const fit = (versions: readonly Version[], convert: typeof withQueriedDefaults) =>
+    versions.map((one) => (target.shape ? { ...one, json: convert(target.shape, one.json) } : one));
+  const pruned = fit(unexpired, withoutStrayMembers);
+  const versions = fit(pruned, withQueriedDefaults);
+  const current = fit(fit(stored, withoutStrayMembers), withQueriedDefaults);
+  if (stored.length === 0) {
+    if (versions.length === 0)
+      return { action: candidate.versions.length > 0 ? 'expired' : 'unchanged', versions };
+    return isInScope || isDescendant
+      ? { action: 'restored', versions }
+      : { action: 'kept', versions: [] };
+  }
+  if ([pruned, versions].some((wanted) => isStored(wanted, stored, target)))
+    return { action: 'unchanged', versions: current };
+  if (isInScope && !onlyDeleted && versions.length > 0) return { action: 'replaced', versions };
+  if (isInScope && !onlyDeleted && !keepsNew) return { action: 'deleted', versions };
+  return relink(candidate, current) ?? { action: 'kept', versions: current };
+}
+
+function relink({ links }: Candidate, [only, ...others]: readonly Version[]): Decision | undefined {
+  if (links.length === 0 || !only || others.length > 0) return undefined;
+  const members = memberTexts(only.json);
+  const cleared = links.filter(([field]) => (members.get(field) ?? 'null') === 'null');
+  if (cleared.length === 0) return undefined;
+  const ids = cleared.map(([field, id]) => [field, JSON.stringify(id)] as const);
+  return {
+    action: 'relinked',
+    versions: [{ ...only, json: objectText(new Map([...members, ...ids])) }],
+  };
+}
+
+/** Adds the defaults that every write must store, which a record from before their field existed lacks. */
+function withQueriedDefaults({ fields, queriedDefaults = [] }: RecordShape, json: string): string {
+  if (queriedDefaults.length === 0 || !json.startsWith('{')) return json;
+  const members = memberTexts(json);
+  const missing = fields.flatMap(({ name, defaultValue }) =>
+    defaultValue !== undefined && queriedDefaults.includes(name) && !members.has(name)
+      ? [[name, defaultValue] as const]
+      : [],
+  );
+  return missing.length === 0 ? json : objectText([...members, ...missing]);
+}
+
+/** Adapts a key to the import's functions. A backup has no line numbers that a user could look up. */
+export function toRow(key: string, versions: readonly Version[]): Row {
+  return { line: 0, key, versions: versions.map(({ json }) => json), expiresAt: undefined };
+}
+
+/** Returns why the keyspace would refuse the versions, so that a dry run can report it. */
+export function findProblem(
+  target: Target,
+  {
+    key,
+    versions,
+    stored,
+  }: { key: string; versions: readonly Version[]; stored: readonly Version[] },
+): string | undefined {
+  const { shape, maxValueBytes, merges } = target;
+  const singleVersionReason = merges ? 'the keyspace now merges them' : target.singleVersionReason;
+  if (versions.length > 1 && singleVersionReason !== undefined)
+    return `The backup has ${versions.length} conflicting versions, and ${singleVersionReason}. Write one of them yourself; --values shows them.`;
+  const row = toRow(key, versions);
+  for (const { json } of versions) {
+    const bytes = Buffer.byteLength(json);
+    if (bytes > maxValueBytes)
+      return `Value is too large: ${bytes} bytes (limit ${maxValueBytes}).`;
+    const misfit = shape && findMisfit(shape, row, json);
+    if (misfit) return misfit.problem;
+    const refusal = findRefusal(target, { row, json, stored });
+    if (refusal && stored.length === 0) return refusal.problem;
+    if (refusal)
+      return `${refusal.problem} Another record has taken its ID. Delete that one, and revert again.`;
+  }
+  return undefined;
+}

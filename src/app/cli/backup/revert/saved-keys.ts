@@ -1,0 +1,151 @@
+/** Selects the keys that a revert examines, with their values in the backup. */
+import { tokenOf } from '../../../../replication/placement/token.ts';
+import { toEntry } from '../../../../data/service/entry.ts';
+import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
+import { policies } from '../../../../data/metadata/policies.ts';
+import type { Spool } from '../../transfer/import/spool.ts';
+import { distinct, type Version } from '../../transfer/import/versions.ts';
+import { fromCellRecord, type BackupRecord } from '../records.ts';
+import { SpooledList } from './spooled-list.ts';
+import { idOf, parentsOf, type Target, type Targets } from './targets.ts';
+
+/** The keys that the command line names. */
+export interface Scope {
+  readonly keyspaces: ReadonlySet<string>;
+  readonly prefix: string | undefined;
+  /** Undefined for all keys. */
+  readonly keys: ReadonlySet<string> | undefined;
+}
+
+export interface SavedKey {
+  readonly key: string;
+  /** Oldest first, including those that have expired. Empty if the key did not exist. */
+  readonly versions: readonly Version[];
+}
+
+/** A key to compare with the live keyspace. It is in the scope, or is a child that `--with-children` adds, or both. */
+export interface Candidate extends SavedKey {
+  readonly isInScope: boolean;
+  /** True if deleting a record in the scope would have deleted this one. */
+  readonly isDescendant: boolean;
+  /** The fields that such a deletion would have cleared, with their IDs. */
+  readonly links: readonly (readonly [field: string, id: string])[];
+}
+
+/** Spools the keys that had a value, by keyspace. `wants` receives each key of the tenant, which is a stored name. */
+export async function readSavedKeys(
+  records: AsyncIterable<BackupRecord>,
+  options: { tenant: string; spool: Spool; wants: (keyspace: string, key: string) => boolean },
+): Promise<ReadonlyMap<string, Iterable<SavedKey>>> {
+  const lists = new Map<string, SpooledList<SavedKey>>();
+  let keyspace: Keyspace | undefined;
+  for await (const record of records) {
+    if ('keyspace' in record) {
+      const { tenant, name, settings } = record.keyspace;
+      keyspace =
+        tenant === options.tenant ? { ...settings, tenant, name, storageName: name } : undefined;
+      if (keyspace) lists.set(name, new SpooledList(options.spool));
+    }
+    if (!('key' in record) || !keyspace || !options.wants(keyspace.name, record.key)) continue;
+    const { key, cell } = fromCellRecord(record);
+    const { live } = toEntry(keyspace, key, { cell, nowMs: 0 });
+    // The merged document comes first, followed by the variants that lost.
+    const siblings = policies[keyspace.conflicts].merges ? live.slice(0, 1) : live.toReversed();
+    const versions = siblings.flatMap(({ value, expiresAtMs = Infinity }) =>
+      value === null ? [] : { json: value, expiresAtMs },
+    );
+    if (versions.length > 0) lists.get(keyspace.name)?.push({ key, versions: distinct(versions) });
+  }
+  return lists;
+}
+
+export function isInScope(
+  { keyspaces, prefix = '', keys }: Scope,
+  keyspace: string,
+  key: string,
+): boolean {
+  return keyspaces.has(keyspace) && key.startsWith(prefix) && keys?.has(key) !== false;
+}
+
+/** Returns the keyspaces whose records `onDelete` can change after a deletion in the scope. */
+export function childKeyspaces({ keyspaces }: Scope, { links }: Targets): ReadonlySet<string> {
+  const parents = new Set(keyspaces);
+  const children = new Set<string>();
+  for (const keyspace of parents)
+    for (const { child, action } of links.filter(({ parent }) => parent === keyspace)) {
+      children.add(child);
+      if (action === 'CASCADE') parents.add(child);
+    }
+  return children;
+}
+
+export interface SavedKeyspace {
+  readonly target: Target;
+  readonly keys: Iterable<SavedKey>;
+}
+
+/**
+ * Returns the IDs of the parents in the scope and of their descendants that are parents too. Only the backup decides
+ * this, so a repeated revert finds the same children although their parents exist again.
+ */
+export function findAncestors(
+  saved: readonly SavedKeyspace[],
+  scope: Scope,
+  { links }: Targets,
+): ReadonlySet<string> {
+  const ancestors = new Set<string>();
+  const parents = saved.filter(({ target }) =>
+    links.some(({ parent }) => parent === target.keyspace),
+  );
+  for (let size = -1; size < ancestors.size;) {
+    size = ancestors.size;
+    for (const one of parents)
+      for (const { key, isInScope, isDescendant } of candidatesOf(one, scope, ancestors))
+        if (isInScope || isDescendant) ancestors.add(idOf({ keyspace: one.target.keyspace, key }));
+  }
+  return ancestors;
+}
+
+export function* candidatesOf(
+  { target: { keyspace, shape }, keys }: SavedKeyspace,
+  scope: Scope,
+  ancestors: ReadonlySet<string>,
+): Generator<Candidate, void, void> {
+  for (const saved of keys) {
+    const parents = (ancestors.size === 0 ? [] : saved.versions)
+      .flatMap(({ json }) => parentsOf(shape, json))
+      .filter((parent) => ancestors.has(idOf(parent)));
+    const candidate = {
+      ...saved,
+      isInScope: isInScope(scope, keyspace, saved.key),
+      isDescendant: parents.some(({ cascade }) => cascade.action === 'CASCADE'),
+      links: parents.flatMap(({ cascade: { action, field }, key }) =>
+        action === 'SET_NULL' ? [[field, key] as const] : [],
+      ),
+    };
+    if (candidate.isInScope || parents.length > 0) yield candidate;
+  }
+}
+
+const bucketCount = 256;
+
+/** Returns the `live` keys that the backup lacks. The two come in different orders, so this is a hash join on disk. */
+export async function findNewKeys(
+  live: AsyncIterable<string> | Iterable<string>,
+  saved: Iterable<SavedKey>,
+  spool: Spool,
+): Promise<Iterable<Candidate>> {
+  const buckets = Array.from({ length: bucketCount }, () => ({
+    saved: new SpooledList<string>(spool),
+    live: new SpooledList<string>(spool),
+  }));
+  const bucketOf = (key: string) => buckets[tokenOf(key) % bucketCount];
+  for (const { key } of saved) bucketOf(key)?.saved.push(key);
+  for await (const key of live) bucketOf(key)?.live.push(key);
+  return buckets.values().flatMap((bucket) => {
+    const known = new Set(bucket.saved);
+    return [...bucket.live]
+      .filter((key) => !known.has(key))
+      .map((key) => ({ key, versions: [], isInScope: true, isDescendant: false, links: [] }));
+  });
+}

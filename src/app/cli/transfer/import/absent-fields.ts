@@ -1,0 +1,94 @@
+/** Lets a table update only the fields that it has, as an SQL upsert does. */
+import { sameJson } from '../../../../base/json/equal.ts';
+import { memberTexts } from '../../../../base/json/source.ts';
+import { objectText } from '../../../../base/json/tree.ts';
+import { memberName } from '../../../../data/models/aliases.ts';
+import type { Field, RecordShape } from '../../../../data/models/model.ts';
+import { FileError } from '../decode.ts';
+import { excerpt, type FieldPath, type Row } from '../row.ts';
+import { withoutStrayMembers } from '../typed/stray-members.ts';
+
+/** Finds the fields that no row of a table names. */
+export class AbsentFields {
+  readonly #shape: RecordShape;
+  readonly #seen = new WeakSet<readonly FieldPath[]>();
+  #named: readonly FieldPath[] = [];
+  #absent: readonly FieldPath[] | undefined;
+  #hasShrunk = false;
+
+  constructor(shape: RecordShape) {
+    this.#shape = shape;
+  }
+
+  /** True if a row has named a field that earlier rows were marked to keep. Only JSON can do that. */
+  get hasShrunk(): boolean {
+    return this.#hasShrunk;
+  }
+
+  /** Sets `keptFields` on each row of a table. The marks are final once an entire file has passed through. */
+  async *mark(rows: AsyncIterable<Row>): AsyncGenerator<Row, void, void> {
+    for await (const row of rows) {
+      if (row.namedFields) this.#add(row.namedFields);
+      yield row.namedFields && this.#absent?.length ? { ...row, keptFields: this.#absent } : row;
+    }
+  }
+
+  #add(paths: readonly FieldPath[]): void {
+    if (this.#seen.has(paths)) return;
+    this.#seen.add(paths);
+    const added = paths.filter((path) => !this.#named.some((named) => startsWith(path, named)));
+    if (this.#absent && added.length === 0) return;
+    this.#hasShrunk = this.#absent !== undefined;
+    this.#named = [...this.#named, ...added];
+    this.#absent = this.#findAbsent(this.#shape.fields, []);
+  }
+
+  #findAbsent(fields: readonly Field[], parent: FieldPath): readonly FieldPath[] {
+    return fields.flatMap((field) => {
+      const path = [...parent, field];
+      const named = this.#named.filter((other) => startsWith(other, path));
+      // The gateway carries over the fields that it sets.
+      if (named.length === 0) return field.setTo ? [] : [path];
+      if (field.type.kind !== 'object' || named.some(({ length }) => length === path.length))
+        return [];
+      return this.#findAbsent(this.#shape.objects[field.type.name] ?? [], path);
+    });
+  }
+}
+
+function startsWith(path: FieldPath, prefix: FieldPath): boolean {
+  return prefix.every((field, index) => field === path[index]);
+}
+
+/** Returns a row with the stored values of its `keptFields`. Throws if the stored versions disagree about them. */
+export function withKeptFields(
+  row: Row,
+  stored: readonly { readonly json: string }[],
+  shape: RecordShape | undefined,
+): Row {
+  const { keptFields, versions } = row;
+  const [given] = versions;
+  if (!shape || !keptFields || given === undefined) return row;
+  const [first, ...others] = stored.map(({ json }) => {
+    const record = withoutStrayMembers(shape, json.trim());
+    return keptFields.reduce((merged, path) => keep(merged, record, path), given);
+  });
+  if (first === undefined) return row;
+  if (others.every((other) => sameJson(first, other))) return { ...row, versions: [first] };
+  throw new FileError(
+    row.line,
+    `key ${excerpt(row.key)} is in conflict, and its versions differ in a field that the file lacks. Resolve the conflict, or add the column`,
+  );
+}
+
+/** Copies the value at a path from `stored` into `given`, if it has one. */
+function keep(given: string, stored: string, [field, ...rest]: FieldPath): string {
+  if (!field) return stored;
+  const name = memberName(field);
+  const storedMember = stored.startsWith('{') ? memberTexts(stored).get(name) : undefined;
+  if (storedMember === undefined || (given === 'null' && storedMember === 'null')) return given;
+  const members = new Map(given === 'null' ? [] : memberTexts(given));
+  const givenMember = members.get(name) ?? 'null';
+  const kept = keep(givenMember, storedMember, rest);
+  return rest.length > 0 && kept === givenMember ? given : objectText(members.set(name, kept));
+}

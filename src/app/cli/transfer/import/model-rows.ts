@@ -1,0 +1,78 @@
+/** Predicts how the gateway treats a row that is written to a model. */
+import { StoreError } from '../../../../base/errors.ts';
+import { sameJson } from '../../../../base/json/equal.ts';
+import { memberTexts } from '../../../../base/json/source.ts';
+import { elementsOf, objectText } from '../../../../base/json/tree.ts';
+import type { RecordShape } from '../../../../data/models/model.ts';
+import { checkRecord } from '../../../../data/models/validation/check-record.ts';
+import { fullMessageOf } from '../../../../data/models/validation/field-errors.ts';
+import {
+  checkCreation,
+  checkReplacement,
+  completeRecord,
+} from '../../../../data/service/records/protected-write.ts';
+import { FileError } from '../decode.ts';
+import type { Row } from '../row.ts';
+import { withoutStrayMembers } from '../typed/stray-members.ts';
+import type { Destination } from './destination.ts';
+import { memberName } from '../../../../data/models/aliases.ts';
+
+/** Returns whether `json` differs from the stored record only in its spelling, in removed fields, or in what the gateway sets. */
+export function leavesUnchanged(shape: RecordShape, json: string, stored: string): boolean {
+  if (json === stored) return true;
+  const before = normalize(shape, withoutStrayMembers(shape, stored));
+  const after = completeRecord(shape, normalize(shape, json), { before, sub: undefined, nowMs: 0 });
+  return sameJson(after, before);
+}
+
+/** Sorts each set, and drops the nulls that read the same as a missing member. */
+function normalize({ fields }: RecordShape, json: string): string {
+  if (!json.startsWith('{')) return json;
+  const members = new Map(memberTexts(json));
+  for (const field of fields) {
+    const name = memberName(field);
+    const text = members.get(name);
+    if (text === 'null' && field.defaultValue === undefined) members.delete(name);
+    else if (field.merge === 'set' && text?.startsWith('['))
+      members.set(name, `[${[...new Set(elementsOf(text))].sort().join(',')}]`);
+  }
+  return objectText(members);
+}
+
+/** Returns the error that the gateway would give for a row, whatever its key holds. */
+export function findMisfit(shape: RecordShape, row: Row, json: string): FileError | undefined {
+  try {
+    checkRecord(shape, completeRecord(shape, json, { before: undefined, sub: 'any', nowMs: 0 }));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    return toFileError(row, error);
+  }
+}
+
+/** Returns whether `findRefusal` can refuse a row of this model. */
+export function dependsOnStored({ fields }: RecordShape): boolean {
+  return fields.some(({ isImmutable }) => isImmutable);
+}
+
+/** Returns the error for a row that would change an immutable field, or create a record without its author. */
+export function findRefusal(
+  { shape, isUser }: Destination,
+  { row, json, stored }: { row: Row; json: string; stored: readonly { readonly json: string }[] },
+): FileError | undefined {
+  const { key } = row;
+  const before = stored[0]?.json;
+  // The gateway decides for a user's new record and for a key in conflict.
+  if (!shape || stored.length > 1 || (isUser && before === undefined)) return undefined;
+  const value = completeRecord(shape, json, { before, sub: undefined, nowMs: 0 });
+  const error =
+    before === undefined
+      ? checkCreation(shape, { key, value, isKeyChosen: true }, { isUser, sub: undefined })
+      : checkReplacement(shape, { key, before, value });
+  return error && toFileError(row, error);
+}
+
+function toFileError({ line }: Row, error: StoreError): FileError {
+  const { field } = error.details as { readonly field?: string };
+  return new FileError(line, `${fullMessageOf(error)} (${error.code})`, field);
+}

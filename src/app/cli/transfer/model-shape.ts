@@ -1,0 +1,54 @@
+import { editDistance } from '../../../base/config/suggest.ts';
+import { toLabeledShape } from '../../../data/models/current-names.ts';
+import type { RecordShape, Relation } from '../../../data/models/model.ts';
+import { newField } from '../client/graphql-client.ts';
+import type { DataClient } from '../data/data-client.ts';
+import { looseName } from './columns.ts';
+
+export interface ListedModel {
+  readonly shape: RecordShape;
+  readonly relations: readonly Relation[];
+  /** The name in the schema file, if it is not the keyspace's. */
+  readonly declaredAs?: string;
+}
+
+/**
+ * Returns the stored shape of the model with this name, or else with this keyspace. The shape's name is the keyspace.
+ * Returns undefined for a keyspace without a model, and on a gateway that has no models.
+ */
+export async function fetchShape(
+  client: DataClient,
+  name: string,
+): Promise<RecordShape | undefined> {
+  const models = await fetchModels(client);
+  const model =
+    models.find(({ declaredAs }) => declaredAs === name) ??
+    models.find(({ shape }) => shape.name === name);
+  return model && toLabeledShape(model.shape);
+}
+
+/** Returns a question that names the model that `name` is probably a misspelling of. */
+export async function suggestModel(client: DataClient, name: string): Promise<string | undefined> {
+  const names = (await fetchModels(client)).map(
+    ({ declaredAs, shape }) => declaredAs ?? shape.name,
+  );
+  const distance = (other: string): number => editDistance(looseName(name), looseName(other));
+  const [closest] = names
+    .filter((other) => distance(other) <= Math.min(3, Math.ceil(other.length / 3)))
+    .sort((a, b) => distance(a) - distance(b));
+  return closest && `Did you mean the model "${closest}"?`;
+}
+
+/** Returns the stored shapes of all models that the credential can access. */
+export async function fetchShapes(client: DataClient): Promise<readonly RecordShape[]> {
+  // The former names of a model come before its current one.
+  const shapes = new Map((await fetchModels(client)).map(({ shape }) => [shape.name, shape]));
+  return [...shapes.values()].map(toLabeledShape);
+}
+
+export async function fetchModels(client: DataClient): Promise<readonly ListedModel[]> {
+  const { models: catalog } = await client.request<{
+    models?: { models: readonly ListedModel[] };
+  }>(`{ __typename ${newField('models', 'models')} }`, {});
+  return catalog?.models ?? [];
+}

@@ -1,0 +1,130 @@
+import { findIndex } from '../service/indexes/index-lookup.ts';
+import { checkOpen, keyspaceNotFound } from '../metadata/keyspaces/keyspace-errors.ts';
+import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
+import type { Caller } from '../service/store.ts';
+import { StoreError } from '../../base/errors.ts';
+import { Limiter } from '../../base/runtime/limiter.ts';
+import { BookmarkScheduler } from './subscription/bookmarks.ts';
+import type { ChangesArguments, Feed } from './change-event.ts';
+import { createSubscription } from './subscription/create-subscription.ts';
+import { feedLevelOf, readLevelOf } from './subscription/feed-level.ts';
+import { FeedMemory } from './feed-memory.ts';
+import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.ts';
+import { Hub } from './hub/hub.ts';
+import { readKeyHistory } from './history/key-history.ts';
+import { KeyspaceFollower, type Generation } from './keyspaces/keyspace-follower.ts';
+import { KeyspaceWatch } from './keyspaces/keyspace-watch.ts';
+import { MoveHistory } from './keyspaces/moves.ts';
+
+export type { ChangeEvent, ChangesArguments, Feed } from './change-event.ts';
+export type { FeedSettings } from './feed-options.ts';
+
+/** History searches have their own limiter, so that they never delay subscriptions. */
+const searchLimits = { maxRunning: 4, maxQueued: 100 };
+
+export interface RunningFeed extends Feed {
+  /** The hub over all replicas. It is exposed for tests. */
+  readonly hub: Hub;
+  readonly memory: FeedMemory;
+  /** Call it after replicas were added or removed. */
+  sourcesChanged(): void;
+}
+
+export function createFeed(deps: FeedDeps): RunningFeed {
+  const { clock, store, metrics, epoch = () => 0 } = deps;
+  const settings = { ...feedDefaults, ...deps.settings };
+  const { hub, localHub } = createHubs(deps, settings);
+  const bookmarks = new BookmarkScheduler(clock, settings.bookmarkMs);
+  const moves = new MoveHistory(epoch);
+  const memory = new FeedMemory(settings.memoryBytes);
+  const shared = { deps, settings, memory, hub, localHub, bookmarks, moves, epoch };
+  const keyspaces = new KeyspaceWatch({ clock, store, everyMs: settings.keyspacePollMs });
+  const searchLimiter = new Limiter(searchLimits);
+  const followers = new Set<KeyspaceFollower>();
+  deps.onMoved?.((before, after) => {
+    const step = moves.record(before, after);
+    for (const follower of followers) follower.onMove(step);
+  });
+  return {
+    hub,
+    memory,
+    sourcesChanged: () => [hub, localHub].forEach((each) => each.sourcesChanged()),
+    async subscribe(caller, args) {
+      const keyspace = await requireIndexedKeyspace(deps, caller, args);
+      const first = createSubscription(shared, { caller, keyspace, args });
+      const follower = new KeyspaceFollower({
+        clock,
+        limits: settings,
+        first,
+        successor: (next) =>
+          createSubscription(shared, { caller, keyspace: next, args, isSuccessor: true }),
+        onClose() {
+          stopWatching();
+          followers.delete(follower);
+          metrics.subscriptions.dec();
+        },
+      });
+      const stopWatching = keyspaces.watch(caller, keyspace.name, (now) => follower.update(now));
+      followers.add(follower);
+      metrics.subscriptions.inc();
+      await start(first, settings.readyMs).catch((error: unknown) =>
+        follower.throw(error as Error),
+      );
+      return follower;
+    },
+    async history(caller, args) {
+      const keyspace = await requireKeyspace(deps, caller, args.keyspace);
+      const replicas = deps.replicasOf(keyspace, args.key);
+      return readKeyHistory({ sources: deps.sources(), searchLimiter, replicas }, keyspace, args);
+    },
+    async close() {
+      await Promise.all([...followers].map((follower) => follower.return()));
+      hub.close();
+      localHub.close();
+    },
+  };
+}
+
+function createHubs(deps: FeedDeps, { pollMs, lingerMs, maxQueuedCatchUps }: FeedSettings) {
+  const options = { ...deps, pollMs, lingerMs, maxQueuedCatchUps };
+  const sources = () => deps.sources().filter(({ id }) => !deps.isRemote?.(id));
+  return { hub: new Hub(options), localHub: new Hub({ ...options, sources }) };
+}
+
+async function start({ subscription }: Generation, readyMs: number): Promise<void> {
+  if ((await subscription.start(readyMs)) || subscription.queue.closed) return;
+  throw new StoreError('QUORUM_UNAVAILABLE', 'Cannot subscribe: no replica is reachable.', {
+    required: 1,
+    alive: 0,
+  });
+}
+
+/** Another gateway may have just created the index. `find` reloads the directory before it rejects an index. */
+async function requireIndexedKeyspace(
+  deps: Pick<FeedDeps, 'store'>,
+  caller: Caller,
+  args: ChangesArguments,
+): Promise<Keyspace> {
+  const { index } = args;
+  const cached = await requireKeyspace(deps, caller, args.keyspace);
+  if (typeof index !== 'string') return cached;
+  const known = findIndex(cached, index);
+  if (known && !known.failure) return cached;
+  const level = readLevelOf(feedLevelOf(cached, args));
+  await deps.store.find(
+    caller,
+    { keyspace: cached.name, index, first: 0 },
+    { level, bypassesCache: true },
+  );
+  return requireKeyspace(deps, caller, args.keyspace);
+}
+
+async function requireKeyspace(
+  { store }: Pick<FeedDeps, 'store'>,
+  caller: Caller,
+  name: string,
+): Promise<Keyspace> {
+  const keyspace = await store.keyspace(caller, name);
+  if (keyspace) return checkOpen(keyspace);
+  throw keyspaceNotFound(name);
+}

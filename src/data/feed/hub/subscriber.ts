@@ -1,0 +1,16 @@
+import type { Change, ChangePosition } from '../../../replication/replica/change-source.ts';
+import type { Selector } from '../selector.ts';
+
+/** The hub's view of a subscription. It joins each replica's tail separately, at the end of a window. */
+export interface Subscriber {
+  readonly selector: Selector;
+  /**
+   * Called when the subscriber joins the replica's tail, and again after each `Hub.rejoin`. Every change after
+   * `position` will be delivered.
+   */
+  onJoined(replica: string, position: ChangePosition): void;
+  /** If `early` is true, the change is ahead of its log order and does not advance the position. */
+  deliver(replica: string, change: Change, early: boolean): void;
+  /** Called when part of the replica's log is missing. Changes continue from `position`. */
+  onGap(replica: string, reason: string, position: ChangePosition): void;
+}

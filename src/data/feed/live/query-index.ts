@@ -1,0 +1,20 @@
+import { badInput, type StoreError } from '../../../base/errors.ts';
+import type { IndexDefinition } from '../../../replication/indexing/definition.ts';
+import { failedIndexError, findIndex } from '../../service/indexes/index-lookup.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+
+/**
+ * Returns the error that ends a live query if `latest` no longer has its index. `known` is a record of the same
+ * generation that has it. A lagging replica can report an earlier record, which says nothing.
+ */
+export function droppedIndexError(
+  { id, name }: IndexDefinition,
+  { known, latest }: { known: Keyspace; latest: Keyspace },
+): StoreError | undefined {
+  if ((latest.indexVersion ?? 0) <= (known.indexVersion ?? 0)) return undefined;
+  const current = findIndex(latest, name);
+  if (current?.id === id) return current.failure && failedIndexError(name);
+  const event = current ? 'was dropped and created again. Subscribe again' : 'was dropped';
+  const message = `Index "${name}" of keyspace "${latest.name}" ${event}.`;
+  return badInput(message, 'index', { value: name });
+}

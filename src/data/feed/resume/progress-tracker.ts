@@ -1,0 +1,80 @@
+import type { ChangePosition } from '../../../replication/replica/change-source.ts';
+import type { FeedCursor, ResumePoint } from './feed-cursor.ts';
+import { initialProgress, type ReplicaProgress, type FeedStep } from './replica-progress.ts';
+
+export class ProgressTracker {
+  readonly #progress = new Map<string, ReplicaProgress>();
+  readonly #after: FeedCursor | undefined;
+  readonly #startMs: number;
+  #horizonUs: number;
+
+  constructor(after: FeedCursor | undefined, startMs: number) {
+    this.#after = after;
+    this.#startMs = startMs;
+    this.#horizonUs = after?.horizonUs ?? 0;
+  }
+
+  /** The creation time of the resumed cursor, or the start time of a new subscription. */
+  get createdAtMs(): number {
+    return this.#after?.createdAtMs ?? this.#startMs;
+  }
+
+  get(replica: string): ReplicaProgress {
+    const existing = this.#progress.get(replica);
+    if (existing) return existing;
+    const point = this.#after?.points.get(replica) ?? { sinceMs: this.createdAtMs };
+    return this.#store(replica, initialProgress(point));
+  }
+
+  /** Returns whether the cursor contains none of these replicas, which means that it came from another cluster. */
+  isForeignCursor(replicas: readonly string[]): boolean {
+    const points = this.#after?.points;
+    return points !== undefined && !replicas.some((replica) => points.has(replica));
+  }
+
+  /** Starts a new subscription at the tail's position, with nothing to catch up on. */
+  startAt(replica: string, position: ChangePosition): ReplicaProgress {
+    return this.#progress.get(replica) ?? this.#store(replica, initialProgress(position));
+  }
+
+  advance(step: FeedStep): void {
+    if (step.kind === 'gap') this.get(step.replica).resumePoint = step.position;
+    else if (!step.early) this.get(step.replica).resumePoint = step.change.position;
+  }
+
+  /** See `FeedCursor.horizonUs`. */
+  get horizonUs(): number {
+    return this.#horizonUs;
+  }
+
+  raiseHorizon(timeUs: number): void {
+    this.#horizonUs = Math.max(this.#horizonUs, timeUs);
+  }
+
+  replicasIn(state: ReplicaProgress['state']): readonly string[] {
+    return [...this.#progress].flatMap(([replica, progress]) =>
+      progress.state === state ? [replica] : [],
+    );
+  }
+
+  /** Builds a cursor. For a live replica it prefers the position that `dispatched` returns, if any. */
+  cursor(options: {
+    nowMs: number;
+    epoch: number;
+    subscribedAtMs: number;
+    dispatched: (replica: string) => ChangePosition | undefined;
+  }): FeedCursor {
+    const points = new Map<string, ResumePoint>();
+    for (const [replica, progress] of this.#progress) {
+      const ahead = progress.state === 'live' ? options.dispatched(replica) : undefined;
+      points.set(replica, ahead ?? progress.resumePoint);
+    }
+    const { nowMs: createdAtMs, epoch, subscribedAtMs } = options;
+    return { createdAtMs, epoch, subscribedAtMs, horizonUs: this.#horizonUs, points };
+  }
+
+  #store(replica: string, progress: ReplicaProgress): ReplicaProgress {
+    this.#progress.set(replica, progress);
+    return progress;
+  }
+}

@@ -1,0 +1,56 @@
+import type { Change, ChangePosition } from '../../../replication/replica/change-source.ts';
+import type { ResumePoint } from './feed-cursor.ts';
+
+/** A change or gap that the hub dispatches to a subscription. */
+export type FeedStep =
+  | {
+      readonly kind: 'change';
+      readonly replica: string;
+      readonly change: Change;
+      readonly early: boolean;
+    }
+  | {
+      readonly kind: 'gap';
+      readonly replica: string;
+      readonly reason: string;
+      readonly position: ChangePosition;
+    };
+
+/**
+ * A subscription's progress in one replica's log.
+ *
+ * In `waiting`, it has not joined the tail yet. In `catching`, it reads the log up to `target` and buffers live
+ * changes. In `live`, it processes changes from the tail directly.
+ */
+export interface ReplicaProgress {
+  state: 'waiting' | 'catching' | 'live';
+  resumePoint: ResumePoint;
+  target: ChangePosition | undefined;
+  /** True if the buffer overflowed while catching up, so that another catch-up is needed. */
+  overflowed: boolean;
+  /** Whether the changes just before `resumePoint` have been loaded. */
+  isWarmedUp: boolean;
+}
+
+/** The texts of `FeedGap.reason`. */
+export const gapReasons: Readonly<Record<string, string>> = {
+  trimmed: 'The change log no longer goes back that far.',
+  incarnation: 'A replica was wiped, restored or moved, which reset its change log.',
+  foreign: 'The cursor was issued by a cluster with different replicas.',
+  region:
+    'The cursor was issued at LOCAL_QUORUM in another region, which may hold different changes.',
+  replaced: 'The keyspace was restored from a backup, or dropped and created again.',
+  slow: 'The subscriber was too slow, so its queued events were dropped.',
+  moved:
+    'Data moved to other replicas. Changes that were not fully confirmed before the move are not delivered.',
+  unread: 'A key changed, but too few replicas responded to read its current state.',
+  backlog: 'Too much changed in the keyspace for the live query to catch up.',
+  expired: 'Entries of the live query may have expired.',
+  recovered: 'Replicas that were unavailable when the live query started are available again.',
+  behind:
+    'Older states may follow: a state that was already delivered may exist only on a replica that is unavailable or no longer owns the key.',
+};
+
+export function initialProgress(resumePoint: ResumePoint): ReplicaProgress {
+  return { state: 'waiting', resumePoint, target: undefined, overflowed: false, isWarmedUp: false };
+}

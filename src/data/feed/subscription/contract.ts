@@ -1,0 +1,116 @@
+import type { Cell } from '../../../replication/causality/cell.ts';
+import { StoreError } from '../../../base/errors.ts';
+import type { Clock } from '../../../base/runtime/clock.ts';
+import type { Log } from '../../../base/runtime/log.ts';
+import type { BookmarkScheduler } from './bookmarks.ts';
+import type { FeedCursor } from '../resume/feed-cursor.ts';
+import type { ChangeEvent } from '../change-event.ts';
+import type { FeedMemory } from '../feed-memory.ts';
+import type { QueueItem } from './event-queue.ts';
+import type { Hub } from '../hub/hub.ts';
+import type { SeenKeys } from '../dedup/seen-keys.ts';
+import type { Selector } from '../selector.ts';
+
+/** A subscription's output, before it is converted to an API event. */
+export type FeedMessage =
+  | {
+      readonly kind: 'changed';
+      readonly cursor: FeedCursor;
+      readonly key: string;
+      readonly cell: Cell;
+      readonly confirmedBy: number;
+      /** Marks an expiry event. The entry is shown as expired even if this gateway's clock is behind. */
+      readonly expired?: true;
+      /** The time at which the entry is shown, in ms since 1970. Default: when the client consumes the message. */
+      readonly atMs?: number;
+    }
+  | {
+      readonly kind: 'left';
+      readonly cursor: FeedCursor;
+      readonly key: string;
+      /** See `skipped` in `ChangeEvent`. */
+      readonly skipped?: Cell;
+      readonly transaction?: string;
+    }
+  | { readonly kind: 'bookmark'; readonly cursor: FeedCursor }
+  | { readonly kind: 'gap'; readonly cursor: FeedCursor; readonly reason: string };
+
+/** The options of both a subscription to keys and a live query. */
+export interface CommonOptions {
+  readonly hub: Hub;
+  readonly memory?: FeedMemory;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly bookmarks: BookmarkScheduler;
+  /** The cursor to resume from. Undefined starts at the current time. */
+  readonly after: FeedCursor | undefined;
+  readonly subscribedAtMs: number;
+  readonly epoch: () => number;
+  /** Whether any of the selected keys may have moved to other replicas since that epoch. */
+  readonly hasMovedSince: (epoch: number) => boolean;
+  /** True if the subscriber was following another keyspace with the same name. */
+  readonly isReplacement: boolean;
+  /** The key of `gapReasons` for a cursor that has none of the hub's replicas. Default: `foreign`. */
+  readonly foreignGap?: 'region' | undefined;
+  /** Whether the directory no longer has this generation of the keyspace. */
+  readonly isDropped: () => Promise<boolean>;
+}
+
+/** `T` is the type of the API event. */
+export interface SubscriptionOptions<T> extends CommonOptions {
+  readonly selector: Selector;
+  readonly seen: SeenKeys;
+  /** See `ChangesArguments.reportsSkipped`. */
+  readonly reportsSkipped?: boolean | 'once' | undefined;
+  readonly limits: SubscriptionLimits;
+  /** Called when the client consumes the message. */
+  /** `seenMs` is when the message was queued, in monotonic time. */
+  readonly toEvent: (message: FeedMessage, seenMs?: number) => T | Promise<T>;
+  /** Reads a key's current state. `isComplete` is true if every replica that may hold it responded. */
+  readonly lookup: (key: string) => Promise<{ readonly cell: Cell; readonly isComplete: boolean }>;
+  /** Yields the entries to send first, in pages. Undefined if no snapshot was requested. */
+  readonly snapshot: (() => AsyncIterable<readonly SnapshotEntry[]>) | undefined;
+}
+
+export interface SubscriptionLimits {
+  readonly queueEvents: number;
+  readonly queueChars: number;
+  /** How much of the log before the resume point the warm-up reads. */
+  readonly warmUpWindowMs: number;
+  /** How long a resumed subscription waits for the warm-up of all replicas before it continues without them. */
+  readonly warmUpTimeoutMs: number;
+  readonly retentionMs: number;
+  /** The allowance for clock skew in comparisons between two clocks. */
+  readonly skewMs: number;
+}
+
+export interface SnapshotEntry {
+  readonly key: string;
+  readonly cell: Cell;
+  readonly confirmedBy: number;
+}
+
+const overhead = 100;
+
+export function toQueueItem<T>(message: FeedMessage, create: QueueItem<T>['create']): QueueItem<T> {
+  const cell =
+    message.kind === 'changed' ? message.cell : message.kind === 'left' && message.skipped;
+  return cell ? { create, size: cellSize(cell), cells: [cell] } : { create, size: overhead };
+}
+
+export function eventSize(event: ChangeEvent): number {
+  return event.__typename === 'EntryChanged' ? cellSize({ siblings: event.entry.live }) : overhead;
+}
+
+/** Estimates a cell's memory use, in UTF-16 code units. */
+export function cellSize({ siblings }: Pick<Cell, 'siblings'>): number {
+  return siblings.reduce((sum, { value }) => sum + (value?.length ?? 0), overhead);
+}
+
+export function catchUpOverloaded(): StoreError {
+  return new StoreError(
+    'OVERLOADED',
+    'Too many subscriptions are catching up on this gateway. Subscribe again with your last cursor as "after".',
+    { retryAfterMs: 1_000 },
+  );
+}

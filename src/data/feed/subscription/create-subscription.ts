@@ -1,0 +1,285 @@
+import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
+import type { Selection } from '../../../replication/indexing/selection.ts';
+import { checkUsable, requireIndex } from '../../service/indexes/index-lookup.ts';
+import { toEntry } from '../../service/entry.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { levels } from '../../metadata/levels.ts';
+import { policies } from '../../metadata/policies.ts';
+import type { Caller } from '../../service/store.ts';
+import type { BookmarkScheduler } from './bookmarks.ts';
+import type { ChangeEvent, ChangesArguments } from '../change-event.ts';
+import { encodeFeedCursor, type FeedCursor } from '../resume/feed-cursor.ts';
+import { feedLevelOf, readLevelOf, type FeedLevel } from './feed-level.ts';
+import {
+  cannotStayRaisedError,
+  confirmingGroups,
+  lostQuorumError,
+  servingLevel,
+  staysLocal,
+} from './regional-scope.ts';
+import type { FeedMemory } from '../feed-memory.ts';
+import type { FeedDeps, FeedSettings } from '../feed-options.ts';
+import { verifyFeedCursor } from '../keyspaces/generations.ts';
+import type { Hub } from '../hub/hub.ts';
+import type { Generation } from '../keyspaces/keyspace-follower.ts';
+import { LiveQuery } from '../live/live-query.ts';
+import { droppedIndexError } from '../live/query-index.ts';
+import { QueryReader } from '../live/query-reader.ts';
+import { createLookup } from './lookup.ts';
+import type { MoveHistory } from '../keyspaces/moves.ts';
+import { readSnapshot } from './snapshot.ts';
+import { MergeHistory } from '../dedup/merge-history.ts';
+import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
+import { SeenKeys } from '../dedup/seen-keys.ts';
+import {
+  cursorBinding,
+  parseConditions,
+  parseSelection,
+  parseSelector,
+  type Selector,
+} from '../selector.ts';
+import { transactionOf } from '../transaction-of.ts';
+import { Subscription } from './subscription.ts';
+import type { CommonOptions, SubscriptionOptions } from './contract.ts';
+import { withPauses } from '../../../base/runtime/pauses.ts';
+
+export interface SharedFeedState {
+  readonly deps: FeedDeps;
+  readonly settings: FeedSettings;
+  readonly memory: FeedMemory;
+  readonly hub: Hub;
+  /** Tails only this region's replicas, so that no event waits for a read of a distant log. */
+  readonly localHub: Hub;
+  readonly bookmarks: BookmarkScheduler;
+  readonly moves: MoveHistory;
+  readonly epoch: () => number;
+}
+
+interface SubscriptionRequest {
+  readonly caller: Caller;
+  readonly keyspace: Keyspace;
+  readonly args: ChangesArguments;
+  /** True if the subscriber has been following an earlier keyspace with this name. */
+  readonly isSuccessor?: boolean;
+}
+
+/** Creates a subscription to one generation of a keyspace, without starting it. Throws if the arguments are invalid. */
+export function createSubscription(
+  shared: SharedFeedState,
+  request: SubscriptionRequest,
+): Generation {
+  const { deps, bookmarks, moves, epoch } = shared;
+  const { store, clock, log } = deps;
+  const { caller, keyspace, args } = request;
+  const { name, storageName } = keyspace;
+  const requested = feedLevelOf(keyspace, args);
+  const selector = selectorOf(request);
+  const resumed = resumedCursor(deps, request, selector);
+  const after = resumed === 'replaced' ? replayCursor(clock.nowMs(), epoch()) : resumed;
+  const level = servingLevel(deps, keyspace, { requested, after });
+  const isLocal = staysLocal(deps, keyspace, level);
+  const hub = isLocal ? shared.localHub : shared.hub;
+  const subscribedAtMs = after?.subscribedAtMs ?? clock.nowMs();
+  const latest = (): Keyspace => generation.keyspace;
+  const common: CommonOptions = {
+    hub,
+    memory: shared.memory,
+    bookmarks,
+    clock,
+    log,
+    after,
+    subscribedAtMs,
+    epoch,
+    hasMovedSince: (since) => moves.mayHaveMovedSince(since, { keyspace: latest(), selector }),
+    isReplacement: resumed === 'replaced',
+    foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
+    isDropped: async () => (await store.keyspace(caller, name))?.storageName !== storageName,
+  };
+  const toEvent = createEventFactory({ deps, caller, keyspace: latest, selector });
+  const parts = { ...request, common, level, isLocal, selector, latest, toEvent };
+  const { selection } = selector;
+  const generation: Generation = {
+    keyspace,
+    subscription: selection
+      ? createLiveQuery(shared, parts, selection)
+      : createKeySubscription(shared, parts),
+    check: (found) =>
+      (selection && droppedIndexError(selection.index, { known: keyspace, latest: found })) ??
+      (level === requested ? undefined : cannotStayRaisedError(deps, found)) ??
+      (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
+  };
+  return generation;
+}
+
+function createSeen(
+  { deps, settings, memory }: SharedFeedState,
+  { keyspace, level, latest, args }: Parts,
+  ignoreBeforeUs: number,
+): SeenKeys {
+  const { join, isLww } = policies[keyspace.conflicts];
+  const holders = (key: string) => deps.replicasOf(latest(), key);
+  // A resumed subscription has no history either, so it knows earlier writes only if they are reported again.
+  const sinceUs = 1000 * deps.clock.nowMs() + clockSlackUs;
+  return new SeenKeys({
+    join,
+    history: args.reportsSkipped
+      ? new MergeHistory({ join, isLww, holders, sinceUs, memory })
+      : undefined,
+    // The replication factor can change, and the topology may show that before the directory does.
+    need:
+      level === 'ONE'
+        ? undefined
+        : (count) => levels[level].readNeed(Math.min(latest().replicationFactor, count)),
+    holders,
+    groups: confirmingGroups(deps, latest, level),
+    isMoving: (key) => deps.isMoving?.(latest(), key) === true,
+    memory,
+    maxKeys: settings.maxKeys,
+    maxChars: settings.maxChars,
+    ignoreBeforeUs,
+    nowMs: () => deps.clock.nowMs(),
+  });
+}
+
+type ToEvent = SubscriptionOptions<ChangeEvent>['toEvent'];
+
+interface Parts extends SubscriptionRequest {
+  readonly common: CommonOptions;
+  readonly level: FeedLevel;
+  readonly isLocal: boolean;
+  readonly selector: Selector;
+  readonly latest: () => Keyspace;
+  readonly toEvent: ToEvent;
+}
+
+function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscription<ChangeEvent> {
+  const { deps, settings } = shared;
+  const { caller, keyspace, args, common, selector, toEvent, isLocal } = parts;
+  const { store } = deps;
+  const level = readLevelOf(parts.level);
+  // Allow for writes in flight and for clock skew. Another region's writes can arrive at any age, after a partition.
+  const acceptsAnyAge = isLocal || (parts.level === 'ONE' && keyspace.regions !== undefined);
+  const ignoreBeforeUs = acceptsAnyAge ? 0 : (common.subscribedAtMs - settings.skewMs) * 1000;
+  // Clearing started with the transition into the current epoch.
+  const isClearing = (): boolean =>
+    deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1);
+  return new Subscription({
+    ...common,
+    selector,
+    toEvent,
+    limits: settings,
+    reportsSkipped: args.reportsSkipped,
+    seen: createSeen(shared, parts, ignoreBeforeUs),
+    lookup: createLookup({ store, isClearing, staysLocal: isLocal }, { caller, keyspace, level }),
+    snapshot: args.snapshot
+      ? () => readSnapshot({ store, caller, args, level, selector })
+      : undefined,
+  });
+}
+
+function createLiveQuery(
+  shared: SharedFeedState,
+  parts: Parts,
+  selection: Selection,
+): LiveQuery<ChangeEvent> {
+  const { deps, settings } = shared;
+  const { caller, keyspace, args, common, level } = parts;
+  const query = { ...parseConditions(args), index: selection.index.name };
+  const options = {
+    ...common,
+    selector: { ...parts.selector, selection },
+    keyspace: parts.latest,
+    limits: settings,
+    hasSnapshot: args.snapshot === true,
+    needsConfirmation: level !== 'ONE',
+    reportsSkipped: args.reportsSkipped === true,
+    // The repair of an old write can change what `find` returns, so no write is too old.
+    createSeen: () => createSeen(shared, parts, 0),
+    reader: new QueryReader({ store: deps.store, hub: common.hub, caller, keyspace, query, level }),
+  };
+  return new LiveQuery(options, parts.toEvent);
+}
+
+function selectorOf({ caller, keyspace, args }: SubscriptionRequest): Selector {
+  const selector = parseSelector(
+    { tenant: caller.tenant, storageName: keyspace.storageName },
+    args,
+  );
+  if (typeof args.index !== 'string') return selector;
+  const selection = parseSelection(checkUsable(requireIndex(keyspace, args.index)), args);
+  return { ...selector, selection };
+}
+
+function resumedCursor(
+  { signer }: FeedDeps,
+  { keyspace, args: { after }, isSuccessor }: SubscriptionRequest,
+  selector: Selector,
+): FeedCursor | 'replaced' | undefined {
+  if (isSuccessor) return 'replaced';
+  if (typeof after !== 'string') return undefined;
+  return verifyFeedCursor(signer, after, { keyspace, selector });
+}
+
+/**
+ * A cursor without log positions. The subscription then starts with a gap and reads the last `skewMs` of each log, so
+ * it also delivers the keys that were written to the new keyspace before the gateway noticed it.
+ */
+function replayCursor(nowMs: number, epoch: number): FeedCursor {
+  return { createdAtMs: nowMs, subscribedAtMs: nowMs, epoch, horizonUs: 0, points: new Map() };
+}
+
+function createEventFactory(options: {
+  deps: FeedDeps;
+  caller: Caller;
+  keyspace: () => Keyspace;
+  selector: Selector;
+}): ToEvent {
+  const { deps, caller, keyspace, selector } = options;
+  const toEvent = (...[message, seenMs]: Parameters<ToEvent>): ChangeEvent => {
+    const cursor = deps.signer.sign(
+      'bookmark',
+      cursorBinding(selector),
+      encodeFeedCursor(message.cursor),
+    );
+    switch (message.kind) {
+      case 'bookmark':
+        return { __typename: 'FeedBookmark', cursor };
+      case 'gap':
+        return { __typename: 'FeedGap', cursor, reason: message.reason };
+      case 'left': {
+        const { key, skipped: cell, transaction } = message;
+        const skipped =
+          cell && toEntry(keyspace(), key, { cell, nowMs: newestTimeUs(cell) / 1000 });
+        return {
+          __typename: 'EntryLeft',
+          cursor,
+          key,
+          seenMs,
+          ...(skipped && { skipped }),
+          ...(transaction === undefined ? {} : { transaction }),
+        };
+      }
+      case 'changed': {
+        const expiredAtMs = message.expired ? (deletedAtMs(message.cell) ?? 0) : 0;
+        const nowMs = message.atMs ?? Math.max(deps.clock.nowMs(), expiredAtMs);
+        const entry = toEntry(keyspace(), message.key, { cell: message.cell, nowMs });
+        return {
+          __typename: 'EntryChanged',
+          cursor,
+          entry,
+          seenMs,
+          confirmedBy: message.confirmedBy,
+          ...transactionOf(message.cell, nowMs),
+          // Signed lazily, because most operations do not select it.
+          get session() {
+            return deps.sessionAfter(caller, entry);
+          },
+        };
+      }
+    }
+  };
+  return (message, seenMs) => {
+    deps.metrics.feedEvents.inc({ kind: message.kind });
+    return withPauses(deps.clock, () => toEvent(message, seenMs));
+  };
+}

@@ -1,0 +1,389 @@
+import type { Change, ChangePosition } from '../../../replication/replica/change-source.ts';
+import type { Cancel } from '../../../base/runtime/clock.ts';
+import { QueueFullError } from '../../../base/runtime/limiter.ts';
+import { withoutIntent } from '../../../replication/transactions/lock-changes.ts';
+import { EventQueue } from './event-queue.ts';
+import type { FeedCursor } from '../resume/feed-cursor.ts';
+import type { Subscriber } from '../hub/subscriber.ts';
+import { gapReasons, type FeedStep } from '../resume/replica-progress.ts';
+import { ProgressTracker } from '../resume/progress-tracker.ts';
+import { mergeLogs } from '../resume/log-reader.ts';
+import { CatchUp } from '../resume/catch-up.ts';
+import { newestTimeUs } from '../dedup/newest.ts';
+import type { OfferResult } from '../dedup/seen-keys.ts';
+import { SkippedStates } from '../live/skipped-states.ts';
+import type { Selector } from '../selector.ts';
+import {
+  catchUpOverloaded,
+  toQueueItem,
+  type SubscriptionOptions,
+  type FeedMessage,
+} from './contract.ts';
+
+const cellsIn = (step: FeedStep) => (step.kind === 'change' ? [step.change.cell] : []);
+
+/**
+ * One subscription to one generation of a keyspace. It catches up on each replica's log, switches to the tail without
+ * gap or overlap, and emits each state once, with a cursor to resume from.
+ */
+export class Subscription<T> implements Subscriber {
+  readonly selector: Selector;
+  readonly queue: EventQueue<T>;
+  readonly #options: SubscriptionOptions<T>;
+  readonly #progress: ProgressTracker;
+  #started = false;
+  #hasSentSnapshot: boolean;
+  readonly #catchUp: CatchUp;
+  /** Resolves before any change is emitted; see `CatchUp.warmUpAll`. */
+  #warmUp: Promise<void> = Promise.resolve();
+  #inbox: FeedStep[] = [];
+  /** Live steps that arrived during catch-up. All replicas share one buffer, which preserves the hub's causal order. */
+  #buffered: FeedStep[] = [];
+  #busy = false;
+  /** The eviction count at the last `behind` gap. The gap is repeated only after further evictions. */
+  #evictionsAtWarning: number | undefined;
+  /** True if no replica has reported since the last gap, so the client's reread covers every queued step. */
+  #isCoveredByGap = false;
+  #cancelBookmark: Cancel | undefined;
+  /** The cursor of the last event that the client consumed. Resuming from it misses nothing. */
+  #lastDeliveredCursor: FeedCursor | undefined;
+  /** Created on demand, and only with `reportsSkipped`. */
+  #skipped: SkippedStates | undefined;
+
+  constructor(options: SubscriptionOptions<T>) {
+    this.#options = options;
+    this.#hasSentSnapshot = options.snapshot === undefined;
+    this.selector = options.selector;
+    this.#progress = new ProgressTracker(options.after, options.clock.nowMs());
+    const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
+    this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
+    this.#catchUp = new CatchUp(options, this.#progress, () => this.queue.closed);
+  }
+
+  /** Resolves once the feed is live and the first bookmark is queued. Returns false if no replica was reachable. */
+  async start(readyMs: number, { bookmark = true } = {}): Promise<boolean> {
+    const { hub, after } = this.#options;
+    hub.attach(this);
+    // `attach` delivers nothing synchronously, so this runs first. Replicas that have left the cluster are dropped from
+    // the cursor.
+    for (const replica of hub.replicas) if (after?.points.has(replica)) this.#progress.get(replica);
+    const joined = await hub.waitUntilJoined(this, readyMs);
+    if (joined === 0 || this.queue.closed) return false;
+    for (const replica of hub.replicas) this.#progress.get(replica);
+    this.#started = true;
+    const gap = this.#openingGap();
+    // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
+    if (bookmark) this.#emit({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
+    if (gap) this.#emitGap(gap);
+    this.#warmUp = this.#catchUp.warmUpAll();
+    void this.#catchUpWith(this.#progress.replicasIn('catching'), true);
+    this.#scheduleBookmark();
+    return true;
+  }
+
+  #openingGap(): string | undefined {
+    const { hub, after, seen, isReplacement, hasMovedSince } = this.#options;
+    if (isReplacement) return 'replaced';
+    if (this.#progress.isForeignCursor(hub.replicas)) return this.#options.foreignGap ?? 'foreign';
+    return after && seen.needsConfirmation && hasMovedSince(after.epoch) ? 'moved' : undefined;
+  }
+
+  onJoined(replica: string, position: ChangePosition): void {
+    const isLate = this.#options.after !== undefined || this.#started;
+    const progress = isLate
+      ? this.#progress.get(replica)
+      : this.#progress.startAt(replica, position);
+    this.#isCoveredByGap = false;
+    this.#takeBuffered((step) => step.replica === replica);
+    Object.assign(progress, { state: 'catching', target: position, overflowed: false });
+    if (this.#started) void this.#catchUpWith([replica], false);
+  }
+
+  deliver(replica: string, change: Change, early: boolean): void {
+    this.#isCoveredByGap = false;
+    this.#receive({ kind: 'change', replica, change, early });
+  }
+
+  /**
+   * Sends a gap if the subscription's keys were copied to other replicas. Copies are not logged, so a state that waits
+   * for more reports would wait forever. Before the start, `#openingGap` decides instead for a resumed subscription.
+   */
+  onMove(isAffected: () => boolean): void {
+    const { seen, after } = this.#options;
+    if (seen.needsConfirmation && (this.#started || !after) && isAffected()) this.#emitGap('moved');
+  }
+
+  onGap(replica: string, reason: string, position: ChangePosition): void {
+    this.#receive({ kind: 'gap', replica, reason, position });
+  }
+
+  #receive(step: FeedStep): void {
+    const progress = this.#progress.get(step.replica);
+    if (progress.state === 'live') {
+      if (this.#inbox.length >= this.#options.limits.queueEvents) this.#overflow();
+      if (this.#busy) this.#enqueue([step]);
+      else this.#process(step);
+    } else if (this.#buffered.length < this.#options.limits.queueEvents) {
+      this.#buffered.push(step);
+      this.queue.holding?.add(cellsIn(step));
+    } else progress.overflowed = true;
+  }
+
+  #takeBuffered(isTaken: (step: FeedStep) => boolean): readonly FeedStep[] {
+    const taken = this.#buffered.filter(isTaken);
+    this.#buffered = this.#buffered.filter((step) => !isTaken(step));
+    this.queue.holding?.remove(taken.flatMap(cellsIn));
+    return taken;
+  }
+
+  /** Reads each replica's log from its resume point to its tail, then switches to the tail. */
+  async #catchUpWith(replicas: readonly string[], isInitial: boolean): Promise<void> {
+    await this.#warmUp;
+    const prepared = replicas.map((replica) =>
+      this.#catchUp.open(replica).catch((error: unknown) => {
+        // Retrying here would only move the unbounded queue into timers. The resume point has not advanced, so the
+        // client loses nothing by resubscribing.
+        if (error instanceof QueueFullError) this.queue.fail(catchUpOverloaded());
+        else this.#retry(replica, error);
+        return undefined;
+      }),
+    );
+    const readers = (await Promise.all(prepared)).filter((reader) => reader !== undefined);
+    if (isInitial) await this.#emitSnapshot();
+    const failed = new Set<string>();
+    await mergeLogs(
+      readers,
+      async (replica, change) => {
+        await this.queue.waitForCapacity();
+        if (this.queue.closed) return false;
+        await this.#apply({ kind: 'change', replica, change, early: false });
+        return true;
+      },
+      (replica, error) => {
+        failed.add(replica);
+        this.#options.hub.dropSideSession(replica);
+        this.#retry(replica, error);
+      },
+    ).finally(() => readers.forEach((reader) => reader.close()));
+    if (this.queue.closed) return;
+    const released = new Set<string>();
+    for (const { replica } of readers) {
+      if (!failed.has(replica) && this.#goLive(replica)) released.add(replica);
+    }
+    const gap = readers.find((reader) => reader.gap !== undefined)?.gap;
+    if (gap !== undefined) this.#emitGap(gap);
+    this.#enqueue(this.#takeBuffered((step) => released.has(step.replica)));
+    this.#pump();
+  }
+
+  /** Returns false, and rejoins the tail, if the buffer overflowed during catch-up. */
+  #goLive(replica: string): boolean {
+    const progress = this.#progress.get(replica);
+    if (progress.target) progress.resumePoint = progress.target;
+    progress.state = progress.overflowed ? 'waiting' : 'live';
+    if (progress.overflowed) this.#options.hub.rejoin(this, replica);
+    return !progress.overflowed;
+  }
+
+  #retry(replica: string, error: unknown): void {
+    const { hub, clock, log } = this.#options;
+    const reason = error instanceof Error ? error.message : 'unknown error';
+    log.warn({ replica, reason }, 'subscription failed to read the change log');
+    this.#progress.get(replica).state = 'waiting';
+    clock.after(1000, () => hub.rejoin(this, replica));
+  }
+
+  /** Ends with a bookmark, so that the client knows that the snapshot is complete. */
+  async #emitSnapshot(): Promise<void> {
+    const { snapshot, seen, isDropped } = this.#options;
+    if (!snapshot) return;
+    try {
+      for await (const page of snapshot()) {
+        const cells = page.map(({ cell }) => cell);
+        this.queue.holding?.add(cells);
+        for (const { key, cell, confirmedBy } of page) {
+          await this.queue.waitForCapacity();
+          if (this.queue.closed) return;
+          seen.recordRead(key, cell);
+          this.#progress.raiseHorizon(newestTimeUs(cell));
+          const state = { key, cell: seen.lastEmitted(key) ?? cell, confirmedBy };
+          this.#emit({ kind: 'changed', cursor: this.#cursor(), ...state });
+        }
+        this.queue.holding?.remove(cells);
+      }
+      this.#hasSentSnapshot = true;
+      if (!this.queue.closed) this.#emit({ kind: 'bookmark', cursor: this.#cursor() });
+    } catch (error) {
+      // After a drop the snapshot stays without its closing bookmark, and `KeyspaceFollower` reports the drop.
+      if (await isDropped().catch(() => false)) return;
+      this.queue.fail(error instanceof Error ? error : new Error(String(error)));
+    }
+  }
+
+  /** Processes the inbox in order, synchronously unless a step needs a lookup. */
+  #pump(): void {
+    while (!this.#busy && !this.queue.closed) {
+      const step = this.#inbox.shift();
+      if (!step) return;
+      this.queue.holding?.remove(cellsIn(step));
+      this.#process(step);
+    }
+  }
+
+  #enqueue(steps: readonly FeedStep[]): void {
+    this.#inbox.push(...steps);
+    this.queue.holding?.add(steps.flatMap(cellsIn));
+  }
+
+  #process(step: FeedStep): void {
+    const pendingLookup = this.queue.closed ? undefined : this.#apply(step);
+    if (!pendingLookup) return;
+    this.#busy = true;
+    void pendingLookup.finally(() => {
+      this.#busy = false;
+      this.#pump();
+    });
+  }
+
+  #apply(step: FeedStep): Promise<void> | undefined {
+    if (step.kind === 'gap') {
+      this.#progress.advance(step);
+      this.#emitGap(step.reason);
+      return undefined;
+    }
+    const { seen } = this.#options;
+    const result = seen.offer(step.replica, step.change.key, step.change);
+    if (result.kind === 'lookup') return this.#lookUp(step);
+    this.#emitOffered(step, result);
+    return undefined;
+  }
+
+  #emitOffered(step: FeedStep & { kind: 'change' }, result: OfferResult): void {
+    const { replica, early, change } = step;
+    const emissions = result.kind === 'emit' ? result.emissions : [];
+    // An early report may help confirm a state later, and no resume point leads back to it.
+    if (early && this.#options.seen.needsConfirmation)
+      this.#progress.raiseHorizon(newestTimeUs(change.cell));
+    const last = early ? undefined : emissions.at(-1);
+    for (const emission of emissions) {
+      // A cursor promises that everything before it was sent, so only the last state's cursor may include this change.
+      if (emission === last) this.#progress.advance(step);
+      else this.#progress.raiseHorizon(newestTimeUs(emission.cell));
+      const cursor = this.#cursor(emission === last ? undefined : replica);
+      this.#emit({ kind: 'changed', cursor, key: change.key, ...emission });
+    }
+    this.#progress.advance(step);
+    if (this.#options.reportsSkipped) this.#emitSkipped(step);
+  }
+
+  #emitSkipped({ replica, change }: FeedStep & { kind: 'change' }): void {
+    const { seen, limits, reportsSkipped } = this.#options;
+    const { key, isLock } = change;
+    const cell = withoutIntent(change.cell);
+    const added = isLock ? [] : seen.statesAddedBy(replica, key, cell);
+    if (!added) return this.#emitGap('unread');
+    const skipped = (this.#skipped ??= new SkippedStates(seen));
+    if (!isLock && reportsSkipped !== 'once') skipped.add(key, cell);
+    for (const state of added) skipped.add(key, state);
+    skipped.settle(key, seen.lastEmitted(key));
+    for (const update of skipped.take()) this.#emit({ ...update, cursor: this.#cursor(replica) });
+    if (skipped.size > limits.queueChars) this.#emitGap('unread');
+  }
+
+  /**
+   * Emits the key's current state instead of a report that may be older than what the client has. If the read fails,
+   * emits a gap, so that the client rereads the key itself.
+   */
+  async #lookUp(step: FeedStep & { kind: 'change' }): Promise<void> {
+    const { seen, lookup } = this.#options;
+    const { key, cell, expired } = step.change;
+    const current = await lookup(key).catch(() => undefined);
+    if (!current) {
+      this.#progress.advance(step);
+      if (!this.#isCoveredByGap) this.#emitGap('unread');
+      return;
+    }
+    if (!current.isComplete) this.#progress.raiseHorizon(this.#options.clock.nowMs() * 1000);
+    if (!current.isComplete && this.#evictionsAtWarning !== seen.evictions) {
+      this.#evictionsAtWarning = seen.evictions;
+      this.#emit({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
+    }
+    const newState = seen.recordRead(key, current.cell);
+    if (newState) {
+      this.#progress.raiseHorizon(newestTimeUs(newState));
+      const cursor = this.#cursor(step.replica);
+      this.#emit({ kind: 'changed', cursor, key, cell: newState, confirmedBy: 1 });
+    }
+    // The lookup may have missed this change, which then needs confirmation as usual.
+    this.#emitOffered(step, seen.offer(step.replica, key, { cell, expired, isAfterLookup: true }));
+  }
+
+  #emit(message: FeedMessage): void {
+    const seenMs = this.#options.clock.monotonicMs();
+    const item = toQueueItem(message, () => this.#toEvent(message, seenMs));
+    if (!this.queue.push(item)) this.#overflow();
+  }
+
+  #toEvent(message: FeedMessage, seenMs?: number): T | Promise<T> {
+    this.#lastDeliveredCursor = message.cursor;
+    return this.#options.toEvent(message, seenMs);
+  }
+
+  #emitGap(reason: string): void {
+    this.#isCoveredByGap = true;
+    this.#resetSeen();
+    this.#emit({ kind: 'gap', reason: gapReasons[reason] ?? reason, cursor: this.#cursor() });
+  }
+
+  /** After a gap the client rereads on its own, so the cache no longer describes what it has seen. */
+  #resetSeen(): void {
+    const { clock, seen } = this.#options;
+    this.#skipped = undefined;
+    this.#progress.raiseHorizon(seen.clear(clock.nowMs() * 1000));
+  }
+
+  /** Replaces a slow client's queue with a gap. Resuming from the gap's cursor replays the dropped events. */
+  #overflow(): void {
+    for (const step of this.#inbox) this.#progress.advance(step);
+    this.queue.holding?.remove(this.#inbox.flatMap(cellsIn));
+    this.#inbox = [];
+    this.#resetSeen();
+    const cursor = this.#lastDeliveredCursor ?? this.#cursor();
+    const message: FeedMessage = { kind: 'gap', cursor, reason: gapReasons['slow'] ?? '' };
+    this.queue.replace(toQueueItem(message, () => this.#toEvent(message)));
+  }
+
+  #scheduleBookmark(): void {
+    this.#cancelBookmark = this.#options.bookmarks.schedule(this.#onBookmarkDue);
+  }
+
+  readonly #onBookmarkDue = (): void => {
+    if (this.queue.closed) return;
+    const isQuiet = this.queue.length === 0 && this.#hasSentSnapshot;
+    if (isQuiet) this.#emit({ kind: 'bookmark', cursor: this.#cursor() });
+    this.#scheduleBookmark();
+  };
+
+  #close(): void {
+    this.#cancelBookmark?.();
+    this.#options.hub.detach(this);
+    this.#options.seen.close();
+    [this.#inbox, this.#buffered] = [[], []];
+  }
+
+  /**
+   * Builds the current cursor. While the inbox is empty, live replicas other than `exactReplica` use the hub's
+   * position, which skips changes to other keys.
+   */
+  #cursor(exactReplica?: string): FeedCursor {
+    const { clock, subscribedAtMs, hub, epoch } = this.#options;
+    const isIdle = this.#inbox.length === 0 && !this.#busy;
+    return this.#progress.cursor({
+      nowMs: clock.nowMs(),
+      epoch: epoch(),
+      subscribedAtMs,
+      dispatched: (replica) =>
+        isIdle && replica !== exactReplica ? hub.dispatchedPosition(replica) : undefined,
+    });
+  }
+}

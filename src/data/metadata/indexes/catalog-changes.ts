@@ -1,0 +1,128 @@
+import { badInput } from '../../../base/errors.ts';
+import {
+  indexLimits,
+  toIndexInput,
+  type IndexDefinition,
+} from '../../../replication/indexing/definition.ts';
+import type { Rule } from '../../rules/rule.ts';
+import type { Index, IndexFailure } from './index-record.ts';
+import { usersCanWriteList } from './user-lists.ts';
+
+/** The indexes of a keyspace, as its directory record stores them. */
+export interface CatalogRecord {
+  readonly version: number;
+  readonly indexes: readonly Index[];
+}
+
+export type IndexInput = Omit<IndexDefinition, 'id'>;
+
+/** Throws BAD_USER_INPUT if the name is taken or the keyspace is at its limit. */
+export function checkCanAdd(keyspace: string, indexes: readonly Index[], input: IndexInput): void {
+  const { name } = input;
+  const existing = indexes.find((index) => index.name === name);
+  if (existing) {
+    const detail = describeExisting(existing, input);
+    const message = `Index "${name}" already exists in keyspace "${keyspace}" ${detail}`;
+    throw badInput(message, 'name', { value: name });
+  }
+  const limit = indexLimits.perKeyspace;
+  if (indexes.length < limit) return;
+  const message = `Cannot create index "${name}": keyspace "${keyspace}" already has ${indexes.length} indexes (limit ${limit}). Drop one first.`;
+  throw badInput(message, 'name', { limit, value: indexes.length + 1 });
+}
+
+function describeExisting(existing: Index, input: IndexInput): string {
+  const fields = JSON.stringify(existing.fields);
+  const advice = 'Drop it first, or choose another name.';
+  if (existing.failure) return `and its build has failed. ${advice}`;
+  if (fields !== JSON.stringify(input.fields)) return `with different fields: ${fields}. ${advice}`;
+  if ((existing.unique === true) === (input.unique === true)) return 'with the same fields.';
+  return `and is ${existing.unique ? 'unique' : 'not unique'}. ${advice}`;
+}
+
+/** `rules` are those under which the stored keys were written. Without them, the build accepts lists of any length. */
+export function withIndex(
+  catalog: CatalogRecord,
+  input: IndexInput,
+  nowMs: number,
+  rules?: readonly Rule[],
+): CatalogRecord {
+  const version = versionAfter(catalog.version, nowMs);
+  const index = { id: version.toString(36), ...toIndexInput(input), isReady: false };
+  const checks = usersCanWriteList(input, rules) && ({ checksLists: true } as const);
+  return { version, indexes: [...catalog.indexes, { ...index, ...checks }] };
+}
+
+/** Returns undefined if there is no such index. */
+export function withoutIndex(
+  catalog: CatalogRecord,
+  name: string,
+  nowMs: number,
+): CatalogRecord | undefined {
+  const indexes = catalog.indexes.filter((index) => index.name !== name);
+  if (indexes.length === catalog.indexes.length) return undefined;
+  return { version: versionAfter(catalog.version, nowMs), indexes };
+}
+
+/** Keeps the version, because terms do not depend on readiness. Returns undefined if nothing changes. */
+export function withReady(
+  { version, indexes }: CatalogRecord,
+  ids: readonly string[],
+): CatalogRecord | undefined {
+  const isNewlyReady = ({ id, isReady }: Index): boolean => !isReady && ids.includes(id);
+  if (!indexes.some(isNewlyReady)) return undefined;
+  return {
+    version,
+    indexes: indexes.map((index) => (isNewlyReady(index) ? { ...index, isReady: true } : index)),
+  };
+}
+
+/** Records the result of a build that checks the keys. Returns undefined if that build has ended or been restarted. */
+export function withBuildResult(
+  catalog: CatalogRecord,
+  { id, rebuiltAt }: Index,
+  { failure, nowMs }: { readonly failure: IndexFailure | undefined; readonly nowMs: number },
+): CatalogRecord | undefined {
+  const built = catalog.indexes.find((index) => index.id === id && index.rebuiltAt === rebuiltAt);
+  if (!built || built.isReady || built.failure) return undefined;
+  if (!failure) return withReady(catalog, [id]);
+  return {
+    version: versionAfter(catalog.version, nowMs),
+    indexes: catalog.indexes.map((index) => (index === built ? { ...index, failure } : index)),
+  };
+}
+
+/** Restarts the builds of the unique indexes. They keep their claims. Returns undefined if there are none. */
+export function withUniqueRebuilt(
+  catalog: CatalogRecord,
+  nowMs: number,
+): CatalogRecord | undefined {
+  if (!catalog.indexes.some(isEnforced)) return undefined;
+  const version = versionAfter(catalog.version, nowMs);
+  const restart = (index: Index): Index =>
+    isEnforced(index) ? { ...index, isReady: false, rebuiltAt: version } : index;
+  return { version, indexes: catalog.indexes.map(restart) };
+}
+
+/** Returns whether the index is unique and its build has not failed. */
+export function isEnforced({ unique, failure }: Index): boolean {
+  return unique === true && !failure;
+}
+
+/**
+ * Moves the version past one that a replica holds. A replica is ahead only if the directory was rolled back, and it
+ * would ignore the older catalog forever. Returns undefined if the replica is not ahead.
+ */
+export function withVersionAbove(
+  catalog: CatalogRecord,
+  replicaVersion: number,
+  nowMs: number,
+): CatalogRecord | undefined {
+  if (catalog.version >= replicaVersion) return undefined;
+  return { ...catalog, version: versionAfter(replicaVersion, nowMs) };
+}
+
+/** Versions follow the clock, so that a directory that was rolled back cannot reuse a version or an index ID. */
+function versionAfter(previous: number, nowMs: number): number {
+  return Math.max(previous + 1, Math.floor(nowMs));
+}

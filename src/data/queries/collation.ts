@@ -1,0 +1,37 @@
+import { foldCase } from '../../replication/indexing/fold-case.ts';
+import { canonicalDecimal, compareDecimals, isDecimal } from '../../base/json/decimal.ts';
+import { isDecimalType } from '../models/exact-scalars.ts';
+import type { Field } from '../models/model.ts';
+import { compareKeys } from '../../replication/placement/key-order.ts';
+import type { Collation, Scalar } from './query.ts';
+
+/** Returns how a field, or each of its elements, compares in its indexes. */
+export function collationOf(field: Pick<Field, 'type' | 'isCaseInsensitive'>): Collation {
+  if (field.isCaseInsensitive) return { ignoreCase: true };
+  return isDecimalType(field.type) ? { isDecimal: true } : {};
+}
+
+/** Returns the form that all spellings of a value share. */
+export function comparable<Value>(value: Value, collation: Collation = {}): Value | string {
+  if (typeof value !== 'string') return value;
+  if (collation.ignoreCase) return foldCase(value);
+  return collation.isDecimal && isDecimal(value) ? canonicalDecimal(value) : value;
+}
+
+/** Compares two `comparable` values as an index does: null first, false before true, and text by its bytes. */
+export function compareValues(a: Scalar | null, b: Scalar | null, collation?: Collation): number {
+  const [left, right] = [rankOf(a, collation), rankOf(b, collation)];
+  if (left !== right) return Math.sign(left - right);
+  if (typeof a !== 'string' || typeof b !== 'string') return Math.sign(Number(a) - Number(b));
+  return left === ranks.number ? compareDecimals(a, b) : compareKeys(a, b);
+}
+
+const ranks = { null: 0, boolean: 1, number: 2, text: 3 } as const;
+
+/** Only a record that does not fit its model has a value of another type than its field. */
+function rankOf(value: Scalar | null, collation: Collation | undefined): number {
+  if (value === null) return ranks.null;
+  if (typeof value === 'boolean') return ranks.boolean;
+  const isNumber = typeof value === 'number' || (collation?.isDecimal && isDecimal(value));
+  return isNumber ? ranks.number : ranks.text;
+}

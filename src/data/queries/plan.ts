@@ -1,0 +1,273 @@
+import { indexLimits } from '../../replication/indexing/definition.ts';
+import type { Conditions } from '../../replication/indexing/selection.ts';
+import { namedTypeOf } from '../models/field-types.ts';
+import type { Field, Model, ModelIndex } from '../models/model.ts';
+import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
+import { compareKeys } from '../../replication/placement/key-order.ts';
+import { memoize } from '../../base/runtime/memoize.ts';
+import { comparable } from './collation.ts';
+import {
+  choiceOf,
+  conjunctsOf,
+  idColumn,
+  isKey,
+  isOn,
+  keyRangeOf,
+  rangeOf,
+  type Column,
+} from './conditions.ts';
+import type { Filter, Order, Query, Scalar } from './query.ts';
+import { sortFieldsOf, type Mark } from './sort-order.ts';
+
+export type Source =
+  | { readonly kind: 'keys'; readonly keys: readonly string[] }
+  | { readonly kind: 'range'; readonly bounds: KeyBounds }
+  | { readonly kind: 'index'; readonly index: string; readonly conditions: Conditions };
+
+/** One read of the store, in pages. */
+export interface Scan {
+  readonly source: Source;
+  /** True if every record of the source matches the filter. */
+  readonly isExact: boolean;
+  /** True if no record can change its place in the source. */
+  readonly isStable: boolean;
+  /** One for each leading sort field that the source is sorted by: the value of all its records, or `varies`. */
+  readonly sortedBy: readonly (Scalar | null | typeof varies)[];
+  /** True if the source must be read backward to follow the query's order. */
+  readonly isDescending: boolean;
+}
+
+export const varies = Symbol('varies');
+
+/** The union of the scans includes every match. The filter is still applied to each record. */
+export interface Plan {
+  readonly scans: readonly Scan[];
+  /** 0 for the whole model. Each fixed field adds 1, and a range 0.5. See `narrowings` for higher values. */
+  readonly narrowing: number;
+  /** Whether the scans are sorted by all sort fields, by the first ones, or not at all. */
+  readonly ordering: (typeof orderings)[keyof typeof orderings];
+}
+
+export const orderings = { none: 0, partial: 1, complete: 2 } as const;
+const narrowings = { unique: 100, keys: 200, nothing: 300 } as const;
+/** The ranges that `in` and `or` can expand to. */
+const maxScans = 1_000;
+
+export interface PlanOptions {
+  /** Default: all of the model's indexes. */
+  readonly indexes?: readonly ModelIndex[];
+  /** `ignored` suits a count. With `required`, a plan that needs no sort wins over a narrower one. */
+  readonly order?: 'ignored' | 'preferred' | 'required';
+}
+
+interface Planning {
+  readonly model: Model;
+  readonly indexes: readonly ModelIndex[];
+  readonly sortFields: readonly Order[];
+  readonly isOrderRequired: boolean;
+}
+
+/** Chooses the narrowest plan. Among equals it prefers the better order, then fewer scans, then stable ones. */
+export function planQuery(
+  model: Model,
+  { filter, order }: Pick<Query, 'filter' | 'order'>,
+  options: PlanOptions = {},
+): Plan {
+  const planning = {
+    model,
+    indexes: options.indexes ?? model.indexes,
+    sortFields: options.order === 'ignored' ? [] : sortFieldsOf(order),
+    isOrderRequired: options.order === 'required',
+  };
+  return bestPlan(planning, conjunctsOf(filter));
+}
+
+function bestPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
+  let best = keyPlan(planning, conjuncts);
+  const consider = (plan: Plan | undefined): void => {
+    if (plan && isBetter(plan, best, planning)) best = plan;
+  };
+  for (const index of planning.indexes)
+    if (isRelevant(planning, index, conjuncts)) consider(indexPlan(planning, index, conjuncts));
+  for (const filter of conjuncts)
+    if (filter.kind === 'or') consider(unionPlan(planning, filter.filters, conjuncts));
+  return best;
+}
+
+function isBetter(a: Plan, b: Plan, { isOrderRequired }: Planning): boolean {
+  const isComplete = ({ ordering }: Plan): number => Number(ordering === orderings.complete);
+  const isStable = ({ scans }: Plan): number => Number(scans.every((scan) => scan.isStable));
+  const lead =
+    (isOrderRequired ? isComplete(a) - isComplete(b) : 0) ||
+    a.narrowing - b.narrowing ||
+    a.ordering - b.ordering ||
+    b.scans.length - a.scans.length ||
+    isStable(a) - isStable(b);
+  return lead > 0;
+}
+
+function toPlan({ sortFields }: Planning, scans: readonly Scan[], narrowing: number): Plan {
+  if (scans.length === 0)
+    return { scans, narrowing: narrowings.nothing, ordering: orderings.complete };
+  if (scans.every(({ sortedBy }) => sortedBy.length === sortFields.length))
+    return { scans, narrowing, ordering: orderings.complete };
+  const isPartial = scans.every(({ sortedBy }) => sortedBy.includes(varies));
+  return { scans, narrowing, ordering: isPartial ? orderings.partial : orderings.none };
+}
+
+function keyPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
+  const shared = { isStable: true, ...sortingOf(planning, [idColumn], []) };
+  const choice = choiceOf(idColumn, conjuncts);
+  if (choice) {
+    const keys = choice.values.filter(isKey).sort(compareKeys);
+    const source = { kind: 'keys', keys } as const;
+    const scans = keys.length > 0 ? [{ ...shared, source, isExact: conjuncts.length === 1 }] : [];
+    return toPlan(planning, scans, narrowings.keys);
+  }
+  const { bounds, used } = keyRangeOf(conjuncts);
+  const isExact = used.length === conjuncts.length;
+  const scans: Scan[] = bounds ? [{ ...shared, source: { kind: 'range', bounds }, isExact }] : [];
+  return toPlan(planning, scans, used.length > 0 ? 0.5 : 0);
+}
+
+const fieldsByName = memoize(
+  ({ shape }: Model): ReadonlyMap<string, Field> =>
+    new Map(shape.fields.map((field) => [field.name, field])),
+);
+
+/** An index helps only if a condition or the order starts with its first field. */
+function isRelevant(
+  { sortFields }: Planning,
+  index: ModelIndex,
+  conjuncts: readonly Filter[],
+): boolean {
+  const [name] = index.fields;
+  return (
+    sortFields[0]?.path[0] === name ||
+    conjuncts.some((one) => 'path' in one && one.path[0] === name)
+  );
+}
+
+function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Filter[]): Plan {
+  const byName = fieldsByName(planning.model);
+  const fields = index.fields.map((name) => byName.get(name)).filter((one) => one !== undefined);
+  const { prefixes, fixed } = prefixesOf(fields, conjuncts);
+  const rest = fields.slice(fixed);
+  const range = rest[0] && rangeOf(rest[0], conjuncts);
+  if (range && !range.bounds) return toPlan(planning, [], 0);
+  const isExact = fixed + (range?.used.length ?? 0) === conjuncts.length;
+  const isStable = rest.every(({ isImmutable }) => isImmutable);
+  const columns = [...fields, idColumn];
+  const scans = prefixes.map((prefix): Scan => {
+    const conditions = { equal: prefix.map((value) => JSON.stringify(value)), ...range?.bounds };
+    const source = { kind: 'index', index: index.name, conditions } as const;
+    return { source, isExact, isStable, ...sortingOf(planning, columns, prefix) };
+  });
+  const isUnique =
+    index.isUnique && rest.length === 0 && !prefixes.some((one) => one.includes(null));
+  return toPlan(planning, scans, isUnique ? narrowings.unique : fixed + (range ? 0.5 : 0));
+}
+
+/** Returns the combinations of values that the conditions allow in the leading fields, and how many fields they fix. */
+function prefixesOf(fields: readonly Field[], conjuncts: readonly Filter[]) {
+  let prefixes: readonly Mark[] = [[]];
+  let fixed = 0;
+  for (const field of fields) {
+    const values = choiceOf(field, conjuncts)?.values;
+    if (!values || prefixes.length * values.length > maxScans) break;
+    const longer: Mark[] = [];
+    for (const prefix of prefixes) for (const value of values) longer.push([...prefix, value]);
+    prefixes = longer;
+    fixed += 1;
+  }
+  return { prefixes, fixed };
+}
+
+/** Matches the sort fields against a source that is sorted by `columns`, of which the first have the `fixed` values. */
+function sortingOf(
+  { sortFields }: Planning,
+  columns: readonly Column[],
+  fixed: Mark,
+): Pick<Scan, 'sortedBy' | 'isDescending'> {
+  const sortedBy: Scan['sortedBy'][number][] = [];
+  let next = fixed.length;
+  let direction: Order['direction'] | undefined;
+  for (const field of sortFields) {
+    const at = columns.findIndex((column) => column.type.kind !== 'list' && isOn(column, field));
+    if (at >= 0 && at < fixed.length) {
+      sortedBy.push(comparable(fixed[at] ?? null, field));
+      continue;
+    }
+    if (at !== next || field.direction !== (direction ??= field.direction)) break;
+    sortedBy.push(varies);
+    next += 1;
+  }
+  return { sortedBy, isDescending: direction === 'DESC' };
+}
+
+/** Plans each branch with the conditions around it. Other `or`s are left to the filter, so nothing multiplies. */
+function unionPlan(
+  planning: Planning,
+  branches: readonly Filter[],
+  conjuncts: readonly Filter[],
+): Plan | undefined {
+  const around = conjuncts.filter(({ kind }) => kind !== 'or');
+  const isOnlyOr = around.length === conjuncts.length - 1;
+  const scans: Scan[] = [];
+  let narrowing = Infinity;
+  for (const branch of branches) {
+    const plan = bestPlan(planning, [...around, ...conjunctsOf(branch)]);
+    scans.push(...plan.scans.map((scan) => (isOnlyOr ? scan : { ...scan, isExact: false })));
+    narrowing = Math.min(narrowing, plan.narrowing);
+    if (narrowing === 0 || scans.length > maxScans) return undefined;
+  }
+  return toPlan(planning, scans, narrowing);
+}
+
+/** Returns the narrowest single index range that includes all matches, or undefined if none narrows them. */
+export function indexConditionsOf(
+  model: Model,
+  filter: Filter,
+): { index: string; conditions: Conditions } | undefined {
+  const planning = { model, indexes: [], sortFields: [], isOrderRequired: false };
+  const single = conjunctsOf(filter).filter((one) => one.kind !== 'in' || one.values.length === 1);
+  const [best] = model.indexes
+    .map((index) => indexPlan(planning, index, single))
+    .filter(({ scans, narrowing }) => scans.length === 1 && narrowing > 0)
+    .sort((a, b) => b.narrowing - a.narrowing);
+  const source = best?.scans[0]?.source;
+  if (source?.kind !== 'index') return undefined;
+  return { index: source.index, conditions: source.conditions };
+}
+
+/** Returns the `@index` directive that would give the query a better plan, if there is one. */
+export function adviseIndex(
+  model: Model,
+  query: Pick<Query, 'filter' | 'order'>,
+  order: PlanOptions['order'] = 'preferred',
+): string | undefined {
+  const conjuncts = conjunctsOf(query.filter);
+  const indexable = model.shape.fields.filter(({ type }) => {
+    const { kind, name } = namedTypeOf(type);
+    return kind !== 'object' && name !== 'JSON';
+  });
+  const chosen = indexable.filter((field) => choiceOf(field, conjuncts));
+  const list = chosen.find(({ type }) => type.kind === 'list');
+  const fixed = chosen.filter((field) => field.type.kind !== 'list' || field === list);
+  const sorted = (order === 'ignored' ? [] : query.order).flatMap((by) =>
+    indexable.filter((field) => field.type.kind !== 'list' && isOn(field, by)),
+  );
+  const bounded = indexable.filter((field) => rangeOf(field, conjuncts)).slice(0, 1);
+  const current = planQuery(model, query, { order });
+  for (const last of [sorted, bounded]) {
+    const names = new Set([...fixed, ...last].map(({ name }) => name));
+    const fields = [...names].slice(0, indexLimits.fields);
+    if (fields.length === 0) continue;
+    const name = `by${fields.map((one) => one.charAt(0).toUpperCase() + one.slice(1)).join('')}`;
+    const plan = planQuery(model, query, { order, indexes: [{ name, fields, isUnique: false }] });
+    const gain = plan.narrowing - current.narrowing;
+    if (gain > 0 || (gain > -1 && plan.ordering > current.ordering))
+      return `@index(name: "${name}", fields: [${fields.map((one) => `"${one}"`).join(', ')}])`;
+  }
+  return undefined;
+}

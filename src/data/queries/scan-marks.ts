@@ -1,0 +1,80 @@
+import { indexLimits } from '../../replication/indexing/definition.ts';
+import { varies, type Scan } from './plan.ts';
+import type { Scalar } from './query.ts';
+import type { Mark, SortOrder } from './sort-order.ts';
+
+/** A place in a scan's source: values of the fields that vary in it, and the ID if they are complete. */
+export interface Place {
+  readonly values: Mark;
+  readonly key?: string;
+}
+
+/**
+ * Locates a cursor in a scan. `side` is 1 if the page lies after it, and -1 if before. Returns `all` or `none` if the
+ * whole scan is on one side.
+ */
+export function placeOf(
+  { sortedBy }: Scan,
+  order: SortOrder,
+  mark: Mark,
+  side: 1 | -1,
+): Place | 'all' | 'none' {
+  const values: (Scalar | null)[] = [];
+  for (const [at, fixed] of sortedBy.slice(0, mark.length).entries()) {
+    const value = mark[at] ?? null;
+    if (at === order.fields.length - 1) return { values, key: String(value) };
+    if (fixed === varies) {
+      values.push(value);
+      continue;
+    }
+    const lead = side * order.compareField(at, fixed, value);
+    if (lead === 0) continue;
+    if (values.length > 0) break;
+    return lead > 0 ? 'all' : 'none';
+  }
+  return values.length > 0 ? { values } : 'all';
+}
+
+/**
+ * Returns the mark up to which a scan has delivered every record, once it has delivered the one with this key. An index
+ * sorts by the start of a long value only, so the mark is then cut to a part that it does sort by.
+ */
+export function frontierOf(
+  { source, sortedBy }: Scan,
+  order: SortOrder,
+  key: Mark,
+  isReverse: boolean,
+): Mark {
+  const mark = key.slice(0, sortedBy.length);
+  if (source.kind !== 'index') return mark;
+  let left: number = indexLimits.termBytes;
+  // Folding can triple a value.
+  for (const text of source.conditions.equal ?? []) left -= 3 * termBytesOf(text);
+  for (const [at, value] of mark.entries()) {
+    if (sortedBy[at] !== varies || at === key.length - 1) continue;
+    const bytes = termBytesOf(JSON.stringify(value));
+    if (bytes > left) {
+      // A code point takes up to four bytes, and the string's tags take some too.
+      const points = Math.floor(left / 4) - 2;
+      // The first digits of a number are no bound for it.
+      const isText = typeof value === 'string' && !order.fields[at]?.isDecimal;
+      const start = isText && points > 0 ? [startOf(value, points, isReverse)] : [];
+      return [...mark.slice(0, at), ...start];
+    }
+    left -= bytes;
+  }
+  return mark;
+}
+
+/** An upper bound. A large number is longer in a term than in JSON, by its exponent and tags. */
+function termBytesOf(json: string): number {
+  return Buffer.byteLength(json) + 8;
+}
+
+/** Returns a string that the scan passes before any value that shares the first code points of this one. */
+function startOf(value: string, points: number, isReverse: boolean): string {
+  const start = Array.from(value.slice(0, 2 * points))
+    .slice(0, points)
+    .join('');
+  return isReverse ? `${start}\u{10ffff}\u{10ffff}` : start;
+}

@@ -1,0 +1,50 @@
+import { LRUCache } from 'lru-cache';
+import type { CellRef } from '../../../replication/replica/cell-ref.ts';
+import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
+import { isOpen, linksOf, type Link } from '../../metadata/keyspaces/link.ts';
+import { findDeleted, readOptions, type CascadeDeps } from './reads.ts';
+
+/** A link is as old as any tombstone that it needs, so this matters only just after a restore. */
+const linksMaxAgeMs = 2_000;
+
+/** Keeps a parent's tombstone while a child refers to it, because a cascade never acts on a parent that is absent. */
+export class PurgeGuard {
+  readonly #deps: CascadeDeps;
+  readonly #links = new LRUCache<string, { readMs: number; links: Promise<readonly Link[]> }>({
+    max: 16,
+  });
+  /** Called for each parent that still has children. */
+  onUnfinished: (link: Link, parent: string) => Promise<void> = () => Promise.resolve();
+
+  constructor(deps: CascadeDeps) {
+    this.#deps = deps;
+  }
+
+  /** Rejects unless every replica of the children responds. The tombstone must then be kept. */
+  async isNeeded({ tenant, storageName, key }: CellRef): Promise<boolean> {
+    const { cluster, store } = this.#deps;
+    if (tenant === '$system' || !isFenced(cluster, 'modelEvolution')) return false;
+    let isNeeded = false;
+    for (const link of await this.#linksOf(tenant)) {
+      const { parent, child, index } = link;
+      if (parent.storageName !== storageName) continue;
+      if (!isOpen(link)) return true;
+      const query = { keyspace: child.name, index, equal: [JSON.stringify(key)], first: 1 };
+      const { edges, hasNextPage } = await store.find({ tenant }, query, readOptions(child, 'ALL'));
+      if (edges.length === 0 && !hasNextPage) continue;
+      if ((await findDeleted(this.#deps, link, [key])).length === 0) continue;
+      isNeeded = true;
+      await this.onUnfinished(link, key);
+    }
+    return isNeeded;
+  }
+
+  #linksOf(tenant: string): Promise<readonly Link[]> {
+    const readMs = this.#deps.coordinator.clock.monotonicMs();
+    const cached = this.#links.get(tenant);
+    if (cached && readMs - cached.readMs < linksMaxAgeMs) return cached.links;
+    const links = this.#deps.directory.list(tenant).then(linksOf);
+    this.#links.set(tenant, { readMs, links });
+    return links;
+  }
+}

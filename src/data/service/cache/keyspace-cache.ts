@@ -1,0 +1,231 @@
+import type { Receipt } from '../../../replication/coordinator/receipt.ts';
+import type { Clock } from '../../../base/runtime/clock.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import type { ByteBudget, Charged } from './byte-budget.ts';
+import {
+  CacheEntry,
+  type Dependencies,
+  type EntryContent,
+  type EntryOrigin,
+  type EntryOwner,
+  type Witnesses,
+} from './cache-entry.ts';
+import { momentOf, type Moment } from './moment.ts';
+import { costs, Payoff, rowBytes } from './payoff.ts';
+import type { TenantLogs } from './tenant-logs.ts';
+import { Watcher } from './watcher.ts';
+import { WriteLog, writeLogBytes } from './write-log.ts';
+
+/** A read in flight that other requests may share. */
+export interface Flight<R> {
+  readonly start: Moment;
+  readonly logPosition: number;
+  readonly result: Promise<R>;
+}
+
+/** The entries of one kind that were read from the same quorum, by key or by the page's name. */
+export interface EntryTable<T = unknown, R = unknown> extends EntryOwner {
+  readonly entries: Map<string, CacheEntry<T>>;
+  readonly flights: Map<string, Flight<R>>;
+}
+
+/** One result of a read. */
+export interface Filled<T> extends EntryContent<T> {
+  /** Set if the same responses would give the same result again. */
+  readonly basis:
+    | {
+        readonly replicas: readonly string[];
+        readonly receipt: Receipt;
+        readonly dependencies: Dependencies;
+      }
+    | undefined;
+}
+
+export interface Fill<T, R> {
+  readonly table: EntryTable<T, R>;
+  readonly origin: EntryOrigin;
+  /** If false, the results are not watched. */
+  readonly validates: boolean;
+  readonly read: () => Promise<R>;
+  readonly resultsOf: (result: R) => readonly Filled<T>[];
+}
+
+interface KeyspaceCacheDeps {
+  readonly clock: Clock;
+  readonly budget: ByteBudget;
+  readonly logs: TenantLogs;
+  readonly onRemoved: () => void;
+}
+
+const baseBytes = 4_096;
+const entryBytes = 400;
+/** A result that no staleness bound has asked for may take at most this share of its tenant's memory. */
+const maxWatchedShare = 1 / 8;
+
+/** The entries of one version of a keyspace. They are valid only together with it, so evicting it removes them. */
+export class KeyspaceCache implements Charged {
+  readonly tenant: string;
+  readonly keyspace: Keyspace;
+  readonly payoff = new Payoff();
+  readonly writes = new WriteLog();
+  readonly logs: TenantLogs;
+  readonly #deps: KeyspaceCacheDeps;
+  readonly #tables = { key: new Map<string, EntryTable>(), page: new Map<string, EntryTable>() };
+  #watcher: Watcher | undefined;
+  #isRemoved = false;
+
+  constructor(deps: KeyspaceCacheDeps, keyspace: Keyspace) {
+    this.#deps = deps;
+    this.tenant = keyspace.tenant;
+    this.keyspace = keyspace;
+    this.logs = deps.logs;
+  }
+
+  /** Returns false if the keyspace has been recreated, restored or changed since, or its indexes have. */
+  isFor({ storageName, version, indexVersion }: Keyspace): boolean {
+    const own = this.keyspace;
+    return (
+      own.storageName === storageName &&
+      own.version === version &&
+      own.indexVersion === indexVersion
+    );
+  }
+
+  /** Marks the keyspace as used. Call it after its entries, so that they are evicted first. */
+  touch(): void {
+    if (this.#isRemoved) return;
+    this.#deps.budget.charge(this, baseBytes + (this.writes.position > 0 ? writeLogBytes : 0));
+  }
+
+  table<T, R>(kind: 'key' | 'page', quorum: string): EntryTable<T, R> {
+    let table = this.#tables[kind].get(quorum);
+    if (!table) this.#tables[kind].set(quorum, (table = this.#createTable(kind)));
+    return table as EntryTable<T, R>;
+  }
+
+  /** Reports whether reads may be validated, and stops following the keyspace while that does not pay off. */
+  mayValidate(nowMs: number): boolean {
+    if (!this.payoff.isPaused(nowMs)) return true;
+    this.#stopWatching();
+    return false;
+  }
+
+  /** Reports whether a result of this size is kept without a staleness bound. */
+  mayWatch(bytes: number): boolean {
+    return bytes <= maxWatchedShare * this.#deps.budget.maxItemBytes;
+  }
+
+  /** Removes the key's entries, and marks the pages that can contain it as too old for any staleness bound. */
+  onWritten(key: string): void {
+    this.writes.add(key, this.#deps.clock.monotonicMs());
+    for (const { entries } of this.#tables.key.values()) {
+      const entry = entries.get(key);
+      if (entry) this.#deps.budget.release(entry);
+    }
+  }
+
+  /** Runs a read, and stores its results. The changes that arrive meanwhile are applied to them. */
+  async fill<T, R>(fill: Fill<T, R>): Promise<R> {
+    const watcher = fill.validates ? this.#startWatching() : undefined;
+    const watch = watcher?.openWatch(this.#deps.clock.monotonicMs());
+    try {
+      const result = await fill.read();
+      const added = new Set<CacheEntry>();
+      const known = new Map<Receipt, Witnesses | undefined>();
+      for (const filled of fill.resultsOf(result)) {
+        const { basis } = filled;
+        if (basis && watch && !known.has(basis.receipt))
+          known.set(basis.receipt, watcher?.witnessesOf(watch, basis.replicas, basis.receipt));
+        const entry = this.#store(fill, filled, basis && known.get(basis.receipt));
+        if (entry) added.add(entry);
+      }
+      if (watch) watcher?.replay(watch, added);
+      this.touch();
+      return result;
+    } finally {
+      if (watch) watcher?.closeWatch(watch);
+    }
+  }
+
+  onRemove(): void {
+    if (this.#isRemoved) return;
+    this.#isRemoved = true;
+    this.#stopWatching();
+    for (const entry of this.#entries()) this.#deps.budget.release(entry);
+    this.#deps.onRemoved();
+  }
+
+  #store<T, R>(
+    { table, origin }: Fill<T, R>,
+    filled: Filled<T>,
+    witnesses: Witnesses | undefined,
+  ): CacheEntry | undefined {
+    const { budget, clock } = this.#deps;
+    const before = table.entries.get(filled.name);
+    if (this.#isRemoved || (before && before.currentAt.monotonicMs > origin.start.monotonicMs))
+      return undefined;
+    const isBounded = origin.isBounded || before?.isBounded === true;
+    if (before) {
+      before.isDuplicate = before.received.monotonicMs >= origin.start.monotonicMs;
+      budget.release(before);
+    }
+    if (!isBounded && !(witnesses && this.mayWatch(filled.bytes))) return undefined;
+    const entry = new CacheEntry(table, filled, origin, momentOf(clock));
+    entry.isBounded = isBounded;
+    table.entries.set(entry.name, entry);
+    if (witnesses && filled.basis) this.#watcher?.add(entry, witnesses, filled.basis.dependencies);
+    budget.charge(entry, entryBytes + 2 * entry.name.length + entry.bytes);
+    return entry;
+  }
+
+  #createTable(kind: 'key' | 'page'): EntryTable {
+    const entries = new Map<string, CacheEntry>();
+    const remove = (entry: CacheEntry): void => {
+      if (entries.get(entry.name) !== entry) return;
+      entries.delete(entry.name);
+      // A page whose changed rows are replaced keeps its other rows.
+      if (!entry.isBounded && !entry.changedRows && !entry.isDuplicate)
+        this.payoff.add((-costs.keptRow[kind] * entry.bytes) / rowBytes);
+      this.#watcher?.remove(entry);
+    };
+    return { tenant: this.tenant, entries, flights: new Map(), remove };
+  }
+
+  #startWatching(): Watcher | undefined {
+    const { keyspace, logs, payoff } = this;
+    if (this.#isRemoved || !this.mayValidate(this.#deps.clock.monotonicMs())) return undefined;
+    const onLapsed = (entry: CacheEntry): void => this.#releaseUnlessBounded(entry);
+    // Polls for other keyspaces keep delivering this one's changes, even if it is no longer read.
+    const onDelivered = (): void => void this.mayValidate(this.#deps.clock.monotonicMs());
+    const { clock } = this.#deps;
+    return (this.#watcher ??= new Watcher({
+      keyspace,
+      clock,
+      logs,
+      payoff,
+      onLapsed,
+      onDelivered,
+    }));
+  }
+
+  #stopWatching(): void {
+    const watcher = this.#watcher;
+    if (!watcher) return;
+    watcher.close();
+    for (const entry of this.#entries()) {
+      entry.freeze();
+      watcher.remove(entry);
+      this.#releaseUnlessBounded(entry);
+    }
+    this.#watcher = undefined;
+  }
+
+  #releaseUnlessBounded(entry: CacheEntry): void {
+    if (!entry.isBounded) this.#deps.budget.release(entry);
+  }
+
+  *#entries(): Generator<CacheEntry> {
+    for (const tables of Object.values(this.#tables))
+      for (const { entries } of tables.values()) yield* entries.values();
+  }
+}

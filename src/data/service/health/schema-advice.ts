@@ -1,0 +1,104 @@
+import { plural } from '../../../base/runtime/plural.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { hasUnfixedFields, needsPreparation } from '../../metadata/keyspaces/fixed-fields.ts';
+import type {
+  HealthAdvice,
+  PushCondition,
+  StuckJob,
+} from '../../metadata/cluster/cluster-health.ts';
+
+/** Further entries of one kind are only counted. */
+const maxEntries = 5;
+
+/** Returns undefined unless a push has been interrupted. */
+export function pushHeadline(pushes: readonly PushCondition[]): string | undefined {
+  const { length } = pushes.filter(({ isInterrupted }) => isInterrupted);
+  if (length === 0) return undefined;
+  return length === 1
+    ? 'A schema push was interrupted'
+    : `${length} schema pushes were interrupted`;
+}
+
+/** Returns undefined unless a job is stuck. */
+export function jobHeadline({ length }: readonly StuckJob[]): string | undefined {
+  if (length === 0) return undefined;
+  return length === 1 ? 'A background job is stuck' : `${length} background jobs are stuck`;
+}
+
+export function jobAdvice(jobs: readonly StuckJob[]): readonly HealthAdvice[] {
+  const texts = jobs.map(
+    ({ tenant, description, obstacle }) =>
+      `The job "${description}" of ${labelOf(tenant)} is stuck, and is being retried. ${obstacle}`,
+  );
+  return limited(texts, 'stuck job', 'stuck jobs');
+}
+
+/** Lists the tenants whose keyspaces do not match their published schemas. */
+export function schemaAdvice(
+  pushes: readonly PushCondition[],
+  keyspaces: readonly Keyspace[],
+): readonly HealthAdvice[] {
+  const rank = ({ isInterrupted, obstacle }: PushCondition): number =>
+    obstacle === undefined ? Number(isInterrupted) : 2;
+  const failedIndexes = keyspaces.flatMap(({ tenant, name, indexes = [], modelIndexes = [] }) =>
+    indexes
+      .filter((index) => index.failure && modelIndexes.includes(index.name))
+      .map(
+        (index) =>
+          `${index.unique ? 'Unique index' : 'Index'} ${name}.${index.name} of ${labelOf(tenant)} ${index.unique ? 'is not enforced' : 'cannot be queried'}, because its build failed. Fix the records that "quorate index list ${name}" shows, and push the schema again.`,
+      ),
+  );
+  const unpublished = pushes.filter(({ isPublished }) => !isPublished);
+  const unprepared = keyspaces
+    .filter((keyspace) => needsPreparation(keyspace) && !keyspace.isBeingRestored)
+    .map((keyspace) =>
+      describePreparation(
+        keyspace,
+        pushes.find(({ tenant }) => tenant === keyspace.tenant),
+      ),
+    );
+  return [
+    ...limited(
+      unpublished.toSorted((a, b) => rank(b) - rank(a)).map(describePush),
+      'unfinished push',
+    ),
+    ...limited(failedIndexes, 'failed index'),
+    ...limited(unprepared, 'unprepared model', 'unprepared models'),
+  ];
+}
+
+function describePreparation(keyspace: Keyspace, push: PushCondition | undefined): string {
+  const model = `model ${keyspace.name} of ${labelOf(keyspace.tenant)}`;
+  const effect = hasUnfixedFields(keyspace)
+    ? `Users' writes to ${model} may need a majority`
+    : `The cascades ${keyspace.model?.cascades ? 'to' : 'from'} ${model} need every replica`;
+  const subject = `${effect} until its stored records are prepared.`;
+  if (!push) return `${subject} Push the schema again to start that.`;
+  return push.isPublished && push.obstacle !== undefined
+    ? `${subject} That needs every replica, and resumes automatically. ${push.obstacle}`
+    : `${subject} That is in progress.`;
+}
+
+function describePush({ tenant, version, isInterrupted, obstacle }: PushCondition): string {
+  const subject = `The push of schema version ${version} of ${labelOf(tenant)}`;
+  if (obstacle !== undefined)
+    return `${subject} is partly applied, and can be neither finished nor undone. ${obstacle} It continues once that changes; otherwise, push another schema.`;
+  return isInterrupted
+    ? `${subject} was interrupted, and may be partly applied. A gateway resumes it automatically, as soon as a majority of the replicas responds.`
+    : `${subject} is in progress.`;
+}
+
+/** Leaves out the generation of a stored name. */
+function labelOf(tenant: string): string {
+  return `tenant "${tenant.replace(/@.*/, '')}"`;
+}
+
+function limited(
+  texts: readonly string[],
+  noun: string,
+  nouns = `${noun}es`,
+): readonly HealthAdvice[] {
+  const others = texts.length - maxEntries;
+  const rest = others > 0 ? [`Not listed: ${plural(others, noun, nouns)}.`] : [];
+  return [...texts.slice(0, maxEntries), ...rest].map((text) => ({ text }));
+}

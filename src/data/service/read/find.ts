@@ -1,0 +1,377 @@
+import type { Cell } from '../../../replication/causality/cell.ts';
+import { digestOf } from '../../../replication/causality/cell-codec.ts';
+import type { Deps } from '../../../replication/coordinator/deps.ts';
+import {
+  find as findPage,
+  type FindOptions,
+  type FoundPage,
+} from '../../../replication/coordinator/find/find.ts';
+import { countEntries } from '../records/shown-size.ts';
+import type { ResolveIntent } from '../../../replication/coordinator/range/resolve-intents.ts';
+import { StoreError } from '../../../base/errors.ts';
+import type { SkipReason } from '../../../replication/indexing/encoding.ts';
+import {
+  contains,
+  select,
+  selectSkipped,
+  type Selection,
+} from '../../../replication/indexing/selection.ts';
+import { skippedTerm, termAt } from '../../../replication/indexing/terms.ts';
+import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
+import type { Rows } from '../cache/bare-keys.ts';
+import { asFresh } from '../cache/bound.ts';
+import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
+import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { currentVersion, shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
+import type {
+  FindArguments,
+  FindEachArguments,
+  IndexQuery,
+  SkippedKeyPage,
+  SkippedKeysArguments,
+} from '../indexes/index-api.ts';
+import type { Index } from '../../metadata/indexes/index-record.ts';
+import { boundsBetween, IndexEdge, signPosition } from '../indexes/index-cursors.ts';
+import { checkUsable, entryPosition, findIndex, requireIndex } from '../indexes/index-lookup.ts';
+import type { Directory } from '../../metadata/keyspaces/directory.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { policies } from '../../metadata/policies.ts';
+import type { RequestLifecycle } from '../request/request-lifecycle.ts';
+import {
+  abandonedError,
+  requestTimes,
+  withLevel,
+  type ResolvedLevel,
+  type TimeoutRules,
+} from '../request/request-plan.ts';
+import type { RequestScope } from '../request/request-scope.ts';
+import { checkCount, checkPage } from '../request/validation.ts';
+import type { Session } from '../sessions/session.ts';
+import type { Signer } from '../signing/signer.ts';
+import type {
+  Call,
+  Caller,
+  ConsistencyOptions,
+  Entry,
+  FindEachResult,
+  Page,
+  RangeResult,
+} from '../store.ts';
+import { floorsWithin, sessionAfterPage } from './range-page.ts';
+import type { Reader, ReadOptions } from './reader.ts';
+import { withPageErrors } from './session-errors.ts';
+import { mapWithPauses } from '../../../base/runtime/pauses.ts';
+import type { Clock } from '../../../base/runtime/clock.ts';
+
+export interface FindDeps {
+  readonly coordinator: Deps;
+  readonly cluster: Cluster;
+  readonly directory: Directory;
+  readonly signer: Signer;
+  readonly reader: Reader;
+  readonly cache: ReadCache;
+  readonly requests: RequestLifecycle;
+  /** Called when a replica has not built an index, which may mean that no gateway is building it. */
+  readonly onIndexBuilding: (keyspace: Keyspace) => void;
+}
+
+/** Reads one page of an index. A session finds its own writes, and no entry is older than what it has seen. */
+export async function find(
+  deps: FindDeps,
+  { caller, options }: Call,
+  args: FindArguments,
+): Promise<RangeResult> {
+  const { requests } = deps;
+  const scope = await requests.start(caller, args.keyspace, {
+    options,
+    path: 'range',
+    mayBeStale: true,
+  });
+  const read = await startIndexRead(deps, scope, args.index, options);
+  const page = await readQuery(deps, read, args, options);
+  return requests.finish(scope, await requests.fitSession(scope, sessionAfter(read, [page])), page);
+}
+
+/** Like `find` for each query. The pages are read concurrently, so that their replica calls share statements. */
+export async function findEach(
+  deps: FindDeps & { readonly timeouts: TimeoutRules },
+  { caller, options }: Call,
+  { keyspace, index, queries }: FindEachArguments,
+): Promise<FindEachResult> {
+  const { requests, coordinator, timeouts } = deps;
+  checkCount(queries.length, 'queries');
+  const scope = await requests.start(caller, keyspace, {
+    options,
+    path: 'range',
+    mayBeStale: true,
+    times: requestTimes(options, coordinator.clock, timeouts, queries.length - 1),
+  });
+  const read = await startIndexRead(deps, scope, index, options);
+  const pages: Page[] = [];
+  const maxRunning = concurrentPages(coordinator.pageBytes / scope.keyspace.maxValueBytes, queries);
+  const run = async ([at, query]: [number, IndexQuery]): Promise<void> => {
+    if (options.isAbandoned?.()) throw abandonedError();
+    pages[at] = await readQuery(deps, read, query, options);
+  };
+  await forEachWithRoom(queries.entries(), maxRunning, run, isOverloaded);
+  for (const { receipt } of pages) requests.record(scope, receipt);
+  const session = await requests.fitSession(scope, sessionAfter(read, pages));
+  return requests.finish(scope, session, { pages });
+}
+
+/** On a small heap, the pages of one request can exceed a replica's limit on calls in flight. */
+export function isOverloaded(error: unknown): boolean {
+  return error instanceof StoreError && error.code === 'OVERLOADED';
+}
+
+/** The number of full pages that one request may have in flight. */
+export const minConcurrentPages = 8;
+const maxConcurrentPages = 100;
+
+/** Allows more pages if they are short. `rowsPerPage` is the number of the largest values that fill a page. */
+function concurrentPages(rowsPerPage: number, queries: readonly IndexQuery[]): number {
+  const rows = Math.max(1, ...queries.map(({ first, last }) => checkPage(first, last).limit));
+  const fitting = Math.floor((minConcurrentPages * rowsPerPage) / rows);
+  return Math.min(queries.length, maxConcurrentPages, Math.max(minConcurrentPages, fitting));
+}
+
+/** The state that the queries of one request share. */
+interface IndexRead {
+  readonly keyspace: Keyspace;
+  readonly index: Index;
+  readonly readOptions: ReadOptions & ResolvedLevel;
+  /** Reads the keys that the session lists, once. Undefined at a level that ignores the session. */
+  readonly knownCells: (() => Promise<KnownCells | undefined>) | undefined;
+  readonly allowsBareKeys: boolean;
+}
+
+async function startIndexRead(
+  deps: FindDeps,
+  scope: RequestScope,
+  name: string,
+  { allowsBareKeys = false }: ConsistencyOptions,
+): Promise<IndexRead> {
+  const { keyspace, resolved, session } = scope;
+  const index = await resolveIndex(deps, scope, name);
+  const readOptions = { ...resolved, session };
+  let reading: Promise<KnownCells | undefined> | undefined;
+  const knownCells =
+    resolved.level.floor === 'none'
+      ? undefined
+      : () => (reading ??= readSessionKeys(deps, keyspace, withBoundForSession(readOptions)));
+  return { keyspace, index, readOptions, knownCells, allowsBareKeys };
+}
+
+async function readQuery(
+  deps: FindDeps,
+  read: IndexRead,
+  query: IndexQuery,
+  options: ConsistencyOptions,
+): Promise<Page> {
+  const { signer, coordinator } = deps;
+  const { keyspace, readOptions } = read;
+  const selection = select(read.index, query);
+  const page = await readPage(deps, read, selection, query);
+  const { bareKeys } = page;
+  options.onScanned?.(page.rows.length + (bareKeys?.length ?? 0));
+  const omitValues = shouldOmitValues(keyspace, options);
+  const reverse = query.last !== undefined;
+  const edges: IndexEdge[] = [];
+  const merging = entriesOf(coordinator.clock, keyspace, { page, reverse });
+  for (const { entry, position } of merging instanceof Promise ? await merging : merging) {
+    if (!stillMatches(selection, entry, query)) continue;
+    if (!omitValues) countEntries(options.responseSize, entry);
+    edges.push(new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer));
+  }
+  const result = {
+    edges,
+    ...(bareKeys && { bareKeys }),
+    hasNextPage: reverse ? query.before !== undefined : page.more,
+    hasPreviousPage: reverse ? page.more : query.after !== undefined,
+    receipt: withLevel(keyspace, readOptions, page.receipt),
+  };
+  const upTo = scannedUpTo(page, edges.length);
+  if (!upTo) return result;
+  const scanCursor = signPosition(signer, keyspace, upTo);
+  return { ...result, [reverse ? 'startCursor' : 'endCursor']: scanCursor };
+}
+
+function entriesOf(
+  clock: Clock,
+  keyspace: Keyspace,
+  { page, reverse }: { page: FoundPage; reverse: boolean },
+) {
+  const nowMs = clock.nowMs();
+  const rows = reverse ? page.rows.toReversed() : page.rows;
+  return mapWithPauses(clock, rows, ({ key, cell, position }) => ({
+    entry: toEntry(keyspace, key, { cell, nowMs }),
+    position,
+  }));
+}
+
+/** If rows have expired, the page may have no edge to continue from. */
+function scannedUpTo({ rows, more, upTo }: FoundPage, edges: number): string | undefined {
+  const hasLostRows = more && edges < rows.length;
+  return upTo ?? (hasLostRows ? rows.at(-1)?.position : undefined);
+}
+
+function sessionAfter({ keyspace, readOptions }: IndexRead, pages: readonly Page[]): Session {
+  const rows: Entry[] = [];
+  for (const { edges } of pages) for (const { entry } of edges) rows.push(entry);
+  return sessionAfterPage(readOptions, { keyspace, bounds: {}, rows });
+}
+
+/** The version that matched may have expired while the rest of the page was read. */
+function stillMatches(selection: Selection, entry: Entry, query: IndexQuery): boolean {
+  const mayExpire = entry.cell.siblings.some(({ expiresAtMs }) => expiresAtMs !== undefined);
+  return !mayExpire || placeEntry(selection, entry, query) !== undefined;
+}
+
+function placeEntry(selection: Selection, entry: Entry, query: IndexQuery): string | undefined {
+  if (!query.ignoresSiblings || entry.live.length < 2) return entryPosition(selection, entry);
+  const current = currentVersion(entry);
+  return entryPosition(selection, { ...entry, live: current ? [current] : entry.live.slice(0, 1) });
+}
+
+export async function listSkippedKeys(
+  deps: FindDeps,
+  caller: Caller,
+  args: SkippedKeysArguments,
+): Promise<SkippedKeyPage> {
+  const { minimumReadLevel } = await deps.directory.require(caller.tenant, args.keyspace);
+  const isStronger = minimumReadLevel === 'ALL' || minimumReadLevel === 'EACH_QUORUM';
+  const options = { level: isStronger ? minimumReadLevel : 'QUORUM' } as const;
+  const scope = await deps.requests.start(caller, args.keyspace, { options, path: 'range' });
+  const read = await startIndexRead(deps, scope, args.index, options);
+  const { keyspace, index } = read;
+  const { rows, more, upTo } = await readPage(deps, read, selectSkipped(index, args.reason), args);
+  const last = upTo ?? rows.at(-1)?.position;
+  return {
+    nodes: rows.map(({ key, position }) => ({
+      key,
+      reason: termAt(position).slice(skippedTerm(index).length) as SkipReason,
+    })),
+    hasNextPage: more,
+    endCursor: last && signPosition(deps.signer, keyspace, last),
+  };
+}
+
+/**
+ * Rereads the directory before rejecting a name, because another gateway may have just created the index, or replaced
+ * one whose build failed.
+ */
+async function resolveIndex(
+  { directory }: FindDeps,
+  { keyspace, resolved }: RequestScope,
+  name: string,
+): Promise<Index> {
+  const cached = findIndex(keyspace, name);
+  if (cached && !cached.failure) return cached;
+  const latest = await directory.reload(keyspace.tenant, keyspace.name, resolved.plan.deadlineMs);
+  const current = latest?.storageName === keyspace.storageName ? latest : keyspace;
+  return checkUsable(requireIndex(current, name));
+}
+
+async function readPage(
+  deps: FindDeps,
+  { keyspace, readOptions, knownCells, allowsBareKeys }: IndexRead,
+  selection: Selection,
+  args: IndexQuery,
+): Promise<IndexPage> {
+  const { limit, reverse } = checkPage(args.first, args.last);
+  const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
+  const { clock } = deps.coordinator;
+  const positionOf = (key: string, cell: Cell): string | undefined =>
+    placeEntry(
+      selection,
+      toEntry(keyspace, key, { cell, nowMs: clock.nowMs(), ignoresLosers: true }),
+      args,
+    );
+  const scan = { limit, reverse, bounds, positionOf };
+  const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
+    readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
+  const { from, to } = selection.exact ?? selection;
+  const { merges, isLww } = policies[keyspace.conflicts];
+  const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
+  const known = knownCells && (await knownCells());
+  const page = await readCachedPage<IndexPage>(deps, {
+    limit,
+    reverse,
+    keyspace,
+    readOptions,
+    bounds,
+    index: selection.index,
+    variant: `${from}\0${to}${placement}`,
+    keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
+    placeOf: allowsBareKeys && !reverse ? positionOf : undefined,
+    read,
+  });
+  if (!known) return page;
+  const checks = reflectsEach(clock, page, { ...scan, known });
+  if (!(checks instanceof Promise ? await checks : checks).includes(false)) return page;
+  const covered = await read(withBoundForSession(readOptions), known);
+  return readOptions.bound ? asFresh(covered) : covered;
+}
+
+interface IndexSelection {
+  readonly keyspace: Keyspace;
+  readonly selection: Selection;
+}
+
+type IndexPage = FoundPage & Pick<Rows, 'bareKeys'>;
+type KnownCells = ReadonlyMap<string, Cell>;
+type IndexScan = Pick<FindOptions, 'limit' | 'reverse' | 'bounds' | 'positionOf' | 'known'>;
+
+/** Reports for each of the session's keys whether a page that was read without it would be the same with it. */
+function reflectsEach(clock: Clock, { rows, bareKeys, basis }: IndexPage, scan: IndexScan) {
+  const { known = [], bounds, reverse, positionOf } = scan;
+  const evaluated = new Map(
+    [...rows, ...(basis?.others ?? [])].map(({ key, cell }) => [key, cell]),
+  );
+  const { from, to = bounds.to } = scannedRange(bounds, { reverse, next: basis?.next });
+  return mapWithPauses(clock, [...known], ([key, cell]) => {
+    const own = evaluated.get(key);
+    if (own) return digestOf(own) === digestOf(cell);
+    if (bareKeys?.includes(key)) return false;
+    const position = positionOf(key, cell);
+    return position === undefined || !contains({ from, to }, position);
+  });
+}
+
+async function readIndex(
+  deps: FindDeps,
+  { keyspace, selection }: IndexSelection,
+  scan: IndexScan,
+  readOptions: ReadOptions,
+): Promise<FoundPage> {
+  const { coordinator, cluster, reader } = deps;
+  const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
+  const { merges } = policies[keyspace.conflicts];
+  const options = { ...scan, plan: readOptions.plan, selection, merges, resolve };
+  try {
+    return await withPageErrors(
+      readOptions,
+      findPage(coordinator, cluster.placeScan(keyspace), options),
+    );
+  } catch (error) {
+    if (error instanceof StoreError && error.code === 'INDEX_BUILDING')
+      deps.onIndexBuilding(keyspace);
+    throw error;
+  }
+}
+
+/**
+ * Reads the keys that the session lists. A version that it has seen may be on one replica only, where a quorum's index
+ * would miss it. The session's other keys are on a majority.
+ */
+async function readSessionKeys(
+  { reader }: FindDeps,
+  keyspace: Keyspace,
+  readOptions: ReadOptions,
+): Promise<KnownCells | undefined> {
+  const keys = floorsWithin(readOptions.session, { keyspace, bounds: {} }).map(({ key }) => key);
+  if (keys.length === 0) return undefined;
+  const reads = await reader.readMany({ keyspace, keys }, { readOptions });
+  return new Map([...reads].map(([key, { entry }]) => [key, entry.cell]));
+}

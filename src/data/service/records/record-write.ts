@@ -1,0 +1,120 @@
+import { badInput } from '../../../base/errors.ts';
+import type { Edit } from '../../../replication/merging/edit.ts';
+import { withDistinctSet, withDistinctSets } from '../../models/distinct-sets.ts';
+import type { RecordShape } from '../../models/model.ts';
+import { isProtected } from '../../models/protected-fields.ts';
+import { checkEdits } from '../../models/validation/check-edits.ts';
+import { checkRecord } from '../../models/validation/check-record.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { policies } from '../../metadata/policies.ts';
+import {
+  authorOf,
+  checkCreation,
+  checkProtectedEdits,
+  completeEdits,
+  completeRecord,
+  type Author,
+  type Credentials,
+} from './protected-write.ts';
+
+/**
+ * Makes a write a typed mutation. A creation then requires an absent key, and the other actions an existing one. The
+ * write's context, if any, must be current.
+ */
+export interface RecordWrite {
+  readonly action: 'create' | 'update' | 'delete';
+  /** Used instead of `Keyspace.model`, which may be cached from before the push that the request relies on. */
+  readonly shape: RecordShape;
+  /** True if the gateway generated the key, so that no other writer can be creating it. */
+  readonly isKeyGenerated?: boolean;
+  /** The time in a creation's idempotency key, if it has one, in Unix ms. */
+  readonly keyTimeMs?: number | undefined;
+  /** Appended to the write ID. See `cascadeSuffix`. */
+  readonly writeIdSuffix?: string;
+}
+
+interface RecordArguments {
+  readonly key: string;
+  readonly record?: RecordWrite | undefined;
+  readonly context?: string | undefined;
+}
+
+export function shapeOf(keyspace: Keyspace, { record }: RecordArguments): RecordShape | undefined {
+  return record?.shape ?? keyspace.model;
+}
+
+/** Set for a write to a model for which `isProtected` holds. */
+export interface Protection {
+  readonly shape: RecordShape;
+  readonly author: Author;
+}
+
+interface Content {
+  /** The exact JSON text, or null for a deletion or a partial update. */
+  readonly value: string | null;
+  readonly edits: readonly Edit[] | undefined;
+}
+
+/**
+ * Makes the checks that need no stored state, and adds the fields that the gateway sets. A generic put gets them later,
+ * because they depend on whether the record exists. Throws BAD_USER_INPUT or FORBIDDEN.
+ */
+export function prepareContent(
+  { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Credentials },
+  args: RecordArguments,
+  { nowMs, ...given }: Content & { readonly nowMs: number },
+): Content & { readonly protection?: Protection } {
+  const shape = shapeOf(keyspace, args);
+  if (!shape) return given;
+  const { key, record, context } = args;
+  const { value, edits } = given;
+  const author = authorOf(caller);
+  // While a push is published, either shape can be the newer one.
+  for (const each of new Set([shape, keyspace.model ?? shape]))
+    checkProtection({ shape: each, author }, args, given);
+  const sub = record ? author.sub : (author.sub ?? 'any author');
+  const whole = value && completeRecord(shape, value, { before: undefined, sub, nowMs });
+  if (edits) checkEdits(shape, edits, key);
+  else if (whole !== null) checkRecord(shape, whole, key);
+  if (record && context !== undefined && !policies[keyspace.conflicts].consensus) {
+    const message = `Model ${shape.name} uses ${keyspace.conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
+    throw badInput(message, 'context');
+  }
+  const content = record ? { value: whole, edits } : withoutRepeats(shape, given);
+  if (!isProtected(shape)) return content;
+  return {
+    value: content.value,
+    edits: content.edits && completeEdits(shape, content.edits, nowMs),
+    protection: { shape, author },
+  };
+}
+
+function withoutRepeats(shape: RecordShape, { value, edits }: Content): Content {
+  return {
+    value: value && withDistinctSets(shape, value),
+    edits: edits?.map((edit) => withDistinctSet(shape, edit)),
+  };
+}
+
+function checkProtection(
+  { shape, author }: Protection,
+  { key, record }: RecordArguments,
+  { value, edits }: Content,
+): void {
+  if (!isProtected(shape)) return;
+  if (edits) checkProtectedEdits(shape, edits, key);
+  if (record?.action !== 'create' || value === null) return;
+  const refusal = checkCreation(shape, { key, value, isKeyChosen: !record.isKeyGenerated }, author);
+  if (refusal) throw refusal;
+}
+
+/** Returns whether the write creates a record whose `@generated` ID no other creation can have. */
+export function createsGenerated(record: RecordWrite | undefined): boolean {
+  if (record?.action !== 'create') return false;
+  return record.isKeyGenerated === true && record.shape.isGenerated === true;
+}
+
+/** An update inherits the record's expiry, unless the model's default restarts it with every write. */
+export function keepsExpiry(keyspace: Keyspace, record: RecordWrite | undefined): boolean {
+  return record?.action === 'update' && keyspace.defaultTtlSeconds === undefined;
+}

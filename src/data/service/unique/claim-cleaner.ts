@@ -1,0 +1,126 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Deps } from '../../../replication/coordinator/deps.ts';
+import { range, type RangePage } from '../../../replication/coordinator/range/range.ts';
+import {
+  keyAfter,
+  prefixBounds,
+  type KeyBounds,
+} from '../../../replication/placement/key-bounds.ts';
+import { featureLevels, minLevelOf } from '../../../replication/replica/gateway-level.ts';
+import { forEachLimited } from '../../../base/runtime/limiter.ts';
+import { repeat, type Loop } from '../../../base/runtime/loop.ts';
+import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { isEnforced } from '../../metadata/indexes/catalog-changes.ts';
+import type { Directory } from '../../metadata/keyspaces/directory.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { systemPlan } from '../../metadata/system/system-keyspace.ts';
+import { claimPrefix, scopeOf, type Claims, type ClaimScope } from './claims.ts';
+
+export interface ClaimCleanerDeps {
+  readonly coordinator: Deps;
+  readonly cluster: Cluster;
+  readonly directory: Directory;
+  readonly claims: Claims;
+}
+
+const sweepEveryMs = 300_000;
+const pageRows = 200;
+const maxConcurrentDeletions = 8;
+
+/**
+ * Deletes the claims of indexes that were dropped or have failed, and of dropped keyspaces. Index IDs and storage names
+ * are never reused, so such claims block nothing in the meantime.
+ *
+ * A sweep reads one claim of each index. It runs after a drop, and periodically for the claims that other gateways
+ * wrote before they heard of it.
+ */
+export class ClaimCleaner {
+  readonly #deps: ClaimCleanerDeps;
+  readonly #runOutsideRequest = AsyncLocalStorage.snapshot();
+  #loop: Loop | undefined;
+  #sweeping: Promise<void> = Promise.resolve();
+  #isQueued = false;
+  #isStopped = false;
+
+  constructor(deps: ClaimCleanerDeps) {
+    this.#deps = deps;
+  }
+
+  start(): void {
+    const { coordinator, cluster } = this.#deps;
+    const { clock, log } = coordinator;
+    this.#loop = repeat({ clock, log, name: 'claim cleanup', everyMs: sweepEveryMs }, async () => {
+      const levels = cluster.members.map(({ identityStore }) => minLevelOf(identityStore));
+      if (Math.max(...levels) >= featureLevels.transactions) this.wake();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#loop?.stop();
+  }
+
+  /** Starts a sweep in the background, after the one in flight. */
+  readonly wake = (): void => {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    const sweep = (): Promise<void> => {
+      this.#isQueued = false;
+      return this.sweep().catch((error: unknown) => {
+        if (this.#isStopped) return;
+        this.#deps.coordinator.log.warn({ error }, 'failed to delete unused claims, will retry');
+      });
+    };
+    this.#sweeping = this.#runOutsideRequest(() => this.#sweeping.then(sweep));
+  };
+
+  /** Rejects if a quorum is unavailable. */
+  async sweep(): Promise<void> {
+    for (let from: string | undefined = ''; from !== undefined && !this.#isStopped;) {
+      const page = await this.#readPage({ from }, 1);
+      const [row] = page.rows;
+      if (!row) from = nextKey(page);
+      else {
+        const scope = scopeOf(row.key);
+        const bounds = prefixBounds(claimPrefix(scope));
+        if (!(await this.#isInUse(scope))) await this.#deleteAll(bounds);
+        from = bounds.to;
+      }
+    }
+  }
+
+  /** Only a quorum read that starts after a claim was seen can show that its index is gone. */
+  async #isInUse({ tenant, storageName, indexId }: ClaimScope): Promise<boolean> {
+    const { directory } = this.#deps;
+    const hasIndex = (keyspace: Keyspace | undefined): boolean =>
+      keyspace?.storageName === storageName &&
+      (keyspace.indexes ?? []).some((index) => index.id === indexId && isEnforced(index));
+    const [name = ''] = storageName.split('@');
+    // `reload` is cheaper, but may fall back to one replica.
+    if (hasIndex(await directory.reload(tenant, name))) return true;
+    return (await directory.list(tenant)).some(hasIndex);
+  }
+
+  async #deleteAll(bounds: KeyBounds): Promise<void> {
+    const { claims } = this.#deps;
+    for (let { from } = bounds; from !== undefined && !this.#isStopped;) {
+      const page = await this.#readPage({ ...bounds, from }, pageRows);
+      await forEachLimited(page.rows, maxConcurrentDeletions, ({ key }) =>
+        claims.run(key, () => claims.write(undefined, undefined)),
+      );
+      from = nextKey(page);
+    }
+  }
+
+  #readPage(bounds: KeyBounds, limit: number): Promise<RangePage> {
+    const { coordinator, cluster, claims } = this.#deps;
+    const placed = cluster.placeScan(claims.keyspace, bounds);
+    const plan = systemPlan(coordinator.clock, placed);
+    return range(coordinator, placed, { plan, limit, reverse: false });
+  }
+}
+
+function nextKey({ rows, more, upTo }: RangePage): string | undefined {
+  const last = upTo ?? rows.at(-1)?.key;
+  return more && last !== undefined ? keyAfter(last) : undefined;
+}

@@ -1,0 +1,556 @@
+import {
+  certainPart,
+  emptyCell,
+  join,
+  ordinaryPart,
+  pastOf,
+  seenOf,
+  type Cell,
+  type Seen,
+} from '../../../replication/causality/cell.ts';
+import { PI } from '../../../replication/causality/dot.ts';
+import { hasPendingResolution, isBeingResolved } from '../../../replication/causality/outcomes.ts';
+import { hasCandidates } from '../../../replication/causality/provisional.ts';
+import { includes, merge, withoutActor } from '../../../replication/causality/version-vector.ts';
+import { cellsOf, outcomeOf } from '../../../replication/coordinator/attempt.ts';
+import { unmarkedVersion } from '../../../replication/coordinator/consensus/chosen-marker.ts';
+import type { Deps } from '../../../replication/coordinator/deps.ts';
+import type { PlacedKey, Plan } from '../../../replication/coordinator/plan.ts';
+import { read } from '../../../replication/coordinator/read/read.ts';
+import { callAll } from '../../../replication/coordinator/unknown-outcome/resolve.ts';
+import type { AttemptConfirmer } from '../../../replication/coordinator/write/attempt-confirmer.ts';
+import type { Change, MergingChange } from '../../../replication/coordinator/write/change.ts';
+import {
+  changedDuringWriteError,
+  QuorumReadRequiredError,
+} from '../../../replication/coordinator/write/compose-document.ts';
+import { writeLww } from '../../../replication/coordinator/write/write-lww.ts';
+import {
+  write as mintAndForward,
+  type WriteResult,
+} from '../../../replication/coordinator/write/write.ts';
+import { StoreError } from '../../../base/errors.ts';
+import { findChanged } from '../../../base/json/equal.ts';
+import { documentFingerprints } from '../../../replication/merging/merged-cell.ts';
+import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
+import type { Verdict } from '../../rules/decide.ts';
+import { toEntry, toEntryInTurn } from '../entry.ts';
+import { policies } from '../../metadata/policies.ts';
+import { notFoundError } from '../records/record-errors.ts';
+import type { Entry, WriteGuard } from '../store.ts';
+import { mayCreateByEdits } from './cascade-writes.ts';
+import { checkExistence, withKeptExpiry } from './evaluate.ts';
+import { findEarlierCreation } from './generated-ids.ts';
+import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
+import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
+import {
+  needsState,
+  ordinaryRouteOf,
+  overlappingCount,
+  triesFixedFields,
+  type Route,
+} from './route.ts';
+import {
+  globalMajority,
+  isGlobal,
+  isLocal,
+  localMajority,
+  nearestMajority,
+} from './write-quorums.ts';
+import { unlessLong, withPauses } from '../../../base/runtime/pauses.ts';
+
+export interface QuorumDeps extends Deps {
+  readonly confirmer: AttemptConfirmer;
+}
+
+/** The result of the route's first read. */
+interface Found {
+  readonly cell: Cell;
+  /** The response to repeat, if the read found the write's first attempt. */
+  readonly repeated?: AppliedWrite | undefined;
+  /** Set if the cell may lack writes that were acknowledged at the write's level. */
+  readonly isLookUpOnly?: true;
+}
+
+/**
+ * Writes one ordinary version. Returns `undecided`, and writes nothing, if only consensus can check the write's guard or
+ * create its record.
+ * Throws the guard's denial, and the errors of `read`, `write` and `writeLww`.
+ */
+export function writeByQuorum(
+  deps: QuorumDeps,
+  write: PreparedWrite,
+  route: Route,
+): Promise<AppliedWrite | 'undecided'> {
+  const writing = readAndStore(deps, write, route);
+  if (!write.key.regions || write.plan.scope) return writing;
+  // The route may have chosen a local quorum that the level does not require, and a move may have taken it away.
+  return writing.catch(async (error: unknown) => {
+    if (!(error instanceof StoreError) || error.code !== 'LEVEL_NOT_ALLOWED') throw error;
+    const moved = { ...write, key: await write.key.relocate() };
+    return readAndStore(deps, moved, ordinaryRouteOf(moved));
+  });
+}
+
+async function readAndStore(
+  deps: QuorumDeps,
+  write: PreparedWrite,
+  route: Route,
+): Promise<AppliedWrite | 'undecided'> {
+  const { key } = write;
+  const found = startsWithLookUp(route) ? await lookUp(deps, write, route) : undefined;
+  if (found?.repeated) return { ...found.repeated, isRepeated: true };
+  const checking = found && withPauses(deps.clock, () => findEarlierCreation(write, found.cell));
+  const earlier = checking instanceof Promise ? await checking : checking;
+  if (earlier instanceof StoreError) throw earlier;
+  if (earlier)
+    return { ...(await read(deps, key, { ...route.plan, writeBack: true })), isRepeated: true };
+  if (found && key.regions) checkCapacity(deps, write, found.cell);
+  checkNotRaised(write, route);
+  const majorityCell = found?.isLookUpOnly ? undefined : found?.cell;
+  const nowMs = deps.clock.nowMs();
+  const current = needsState(write) ? await readState(deps, write, majorityCell) : majorityCell;
+  const states = { current, majorityCell, found: found?.cell, nowMs };
+  return checkAndStore(deps, write, route, states);
+}
+
+function startsWithLookUp({ readFirst }: Route): boolean {
+  return readFirst !== undefined && readFirst !== 'level';
+}
+
+/**
+ * A round sends a raised write here to make it a sibling, or to repeat an earlier attempt. If it can only be the latter,
+ * that attempt's idempotency record has just expired.
+ */
+function checkNotRaised({ keyspace, change }: PreparedWrite, { raisedBy }: Route): void {
+  const mayBeSibling = raisedBy === 'rules' || (raisedBy === 'cascade' && !change.merging);
+  if (raisedBy && !mayBeSibling && policies[keyspace.conflicts].consensus)
+    throw changedDuringWriteError();
+}
+
+async function checkAndStore(
+  deps: Deps,
+  write: PreparedWrite,
+  route: Route,
+  states: PriorStates,
+): Promise<AppliedWrite | 'undecided'> {
+  const { record, guard, change } = write;
+  const { current: found, nowMs } = states;
+  if (guard && triesFixedFields(write)) {
+    const allowed = await authorize(deps, { ...write, guard }, states);
+    if (allowed === 'undecided') return allowed;
+    const current = allowed.live.length > 0 ? allowed.cell : found;
+    return store(deps, withSameFixedFields(write, allowed), route, { ...states, current });
+  }
+  if (mayCreateByEdits(write)) return storeIfPresent(deps, write, route, states);
+  // A document's existence is checked when its dot is minted.
+  if (!record || !found || change.merging) return store(deps, write, route, states);
+  const current = await confirmExistence(deps, write, { route, found, nowMs });
+  return store(deps, write, route, { ...states, current });
+}
+
+/**
+ * Checks a guard on whichever version of the record was read, and returns that state. The verdict holds for all
+ * versions, because it uses only fields that are equal in all of them.
+ *
+ * A hidden record takes the same steps as an absent one, so that the response does not reveal it.
+ */
+async function authorize(
+  deps: Deps,
+  { keyspace, key, plan, guard, record, change }: PreparedWrite & { readonly guard: WriteGuard },
+  { current = emptyCell, majorityCell, nowMs }: PriorStates,
+): Promise<Entry | 'undecided'> {
+  const entryOf = (cell: Cell) =>
+    toEntryInTurn(deps.clock, { keyspace, key: key.ref.key }, { cell, nowMs });
+  const merging = entryOf(current);
+  let before = merging instanceof Promise ? await merging : merging;
+  let isFromQuorum = current === majorityCell || isOnAnyQuorum(key, plan);
+  const decide = (): Verdict | 'UNSEEN' => {
+    if (record?.action === 'create') return guard.canWrite(before, change.value) ? 'ALLOW' : 'DENY';
+    if (before.live.length === 0 || !guard.canRead(before)) return 'UNSEEN';
+    return guard.decideFixed(before, keyspace.fixedFields ?? []);
+  };
+  for (;;) {
+    const verdict = decide();
+    if (verdict === 'ALLOW') return before;
+    if (await guard.refresh()) continue;
+    if (verdict === 'DENY') throw guard.denial();
+    // A generic write may change a record that its writer cannot read.
+    if (verdict === 'UNDECIDED' || (isFromQuorum && !record)) return 'undecided';
+    if (isFromQuorum) throw notFoundError({ keyspace: keyspace.name, key: key.ref.key });
+    const next = entryOf(join(current, (await read(deps, key, nearestMajority(key, plan))).cell));
+    before = next instanceof Promise ? await next : next;
+    isFromQuorum = true;
+  }
+}
+
+/** Makes the minting replica refuse the write if the ID has been given to another record since `checked` was read. */
+function withSameFixedFields(write: PreparedWrite, checked: Entry): PreparedWrite {
+  const value = checked.live[0]?.value;
+  if (!value) return write;
+  return withMintCheck(write, (before) => {
+    if (findChanged(write.keyspace.fixedFields ?? [], value, before ?? value))
+      throw changedDuringWriteError();
+  });
+}
+
+/** Stores an update only if its record exists. */
+function storeIfPresent(
+  deps: Deps,
+  write: PreparedWrite,
+  route: Route,
+  states: PriorStates,
+): Promise<AppliedWrite | 'undecided'> {
+  const absent = notFoundError({ keyspace: write.keyspace.name, key: write.key.ref.key });
+  const checked = withMintCheck(write, (before) => {
+    if (before === null) throw absent;
+  });
+  return store(deps, checked, route, states).catch((error: unknown) => {
+    if (error !== absent) throw error;
+    return 'undecided';
+  });
+}
+
+/** Adds a check of the record that the minting replica builds on. */
+function withMintCheck(
+  write: PreparedWrite,
+  check: (before: string | null) => void,
+): PreparedWrite {
+  const { change } = write;
+  const schema = change.merging?.schema;
+  if (!schema) return write;
+  const checkBefore = (before: string | null, isRetry: boolean): void => {
+    schema.checkBefore(before, isRetry);
+    check(before);
+  };
+  const merging = extendMerging(change, { schema: { ...schema, checkBefore } });
+  return { ...write, change: { ...change, ...merging } };
+}
+
+/** The states of a key that were read before a write. */
+interface PriorStates {
+  /** The state that the write builds on. */
+  readonly current: Cell | undefined;
+  /** The result of a read that overlaps with every write at this level. */
+  readonly majorityCell: Cell | undefined;
+  /** The state that the replicas probably hold. */
+  readonly found: Cell | undefined;
+  /** The one time at which they are evaluated. A record that is found alive must not lose its expiry. */
+  readonly nowMs: number;
+}
+
+async function store(
+  deps: Deps,
+  write: PreparedWrite,
+  { via, plan }: Route,
+  { current, majorityCell, found, nowMs }: PriorStates,
+): Promise<AppliedWrite> {
+  const { key, keyspace, retryable } = write;
+  const replaced = write.replacesCurrent ? current : undefined;
+  let { change } = write;
+  if (retryable && key.regions) change = { ...change, isRegional: true };
+  if (change.merging) {
+    const known = withoutUnchosen(current, majorityCell);
+    return writeDocument(deps, { key, plan, change, current: known, replaced });
+  }
+  const refusal = replaced && change.checkCell?.(replaced);
+  if (refusal) throw refusal;
+  if (replaced) change = extendToReplace(change, replaced);
+  if (current && change.keepExpiry)
+    change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));
+  if (via === 'quorum') return mintAndForward(deps, key, { plan, change });
+  return storeLww(deps, { ...write, change }, plan, found);
+}
+
+async function storeLww(
+  deps: Deps,
+  write: PreparedWrite,
+  plan: Plan,
+  found: Cell | undefined,
+): Promise<AppliedWrite> {
+  const { key } = write;
+  let { change } = write;
+  // Only a global majority's look-up is certain to find an attempt that a read has returned.
+  if (change.isRegional && (plan.scope || !isGlobal(key, write.plan)))
+    change = { ...change, isProvisional: true };
+  const result = await writeLww(deps, key, { plan, change, expected: key.regions && found });
+  if (result.superseded === false) return result;
+  // A version with a later stamp won, so the response shows that version.
+  const winner = result.superseded === true ? await readOne(deps, write) : result.superseded;
+  return { ...result, cell: winner ? key.convergence.join(result.cell, winner) : result.cell };
+}
+
+/** Makes the route's first read. If the region's replicas cannot decide, a write with an idempotency key asks all. */
+async function lookUp(
+  deps: Deps,
+  write: PreparedWrite,
+  { readFirst }: Route,
+): Promise<Found | undefined> {
+  let nearby: Found | undefined;
+  if (readFirst === 'local') nearby = await lookUpLocally(deps, write);
+  else if (readFirst === 'overlap') nearby = await readOverlapping(deps, write);
+  else if (readFirst === 'localFirst') nearby = await lookUpBeforeForward(deps, write);
+  return nearby ?? (write.retryable && lookUpOnMajority(deps, write));
+}
+
+/** The write-back brings a first attempt to a quorum, so that a retry is as durable as its level promises. */
+async function lookUpOnMajority(deps: Deps, write: PreparedWrite): Promise<Found> {
+  const { key, retryable } = write;
+  const plan = globalMajority(key, write.plan);
+  const found = await read(deps, key, plan);
+  const recordIn = (cell: Cell) => retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
+  const record = recordIn(found.cell);
+  if (record?.ballot === undefined) return { cell: found.cell, repeated: record && found };
+  // Joins retain the record of a proposal that lost. Only a round can decide, and its accept makes the answer final.
+  const { result, cell, receipt } = await deps.consensus.run(key, {
+    plan,
+    operation: { decide: (state) => ({ kind: 'answer', result: recordIn(state) }) },
+    alwaysAccepts: true,
+  });
+  return { cell: found.cell, repeated: result && { cell, receipt } };
+}
+
+async function lookUpLocally(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
+  const { key, plan, retryable, change } = write;
+  const found = await read(deps, key, localMajority(plan));
+  const { cell } = found;
+  const first = retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
+  // Only a global majority knows whether a fence, or an attempt made by consensus, was chosen.
+  if (first?.ballot !== undefined || isBeingResolved(cell, change.writeId)) return undefined;
+  if (!first && unmarkedVersion(cell) && mayHaveEarlierCreation(write, cell)) return undefined;
+  return { cell, repeated: first && found };
+}
+
+/** Needs no write-back, because the write itself takes what it builds on to a majority. */
+async function readOverlapping(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
+  const need = overlappingCount(write.key.replicationFactor);
+  const { cell } = await read(deps, write.key, { ...write.plan, need, writeBack: false });
+  return !unmarkedVersion(cell) && isNewWrite(deps, write, cell) ? { cell } : undefined;
+}
+
+/** If this misses an attempt in another region, the forward step meets it, and the record collapses the two. */
+async function lookUpBeforeForward(deps: Deps, write: PreparedWrite): Promise<Found | undefined> {
+  const { key, plan } = write;
+  // The level does not depend on this region, so leave time to read the others.
+  const deadlineMs = (deps.clock.monotonicMs() + plan.deadlineMs) / 2;
+  try {
+    const { cell } = await read(deps, key, {
+      ...localMajority(plan),
+      writeBack: false,
+      deadlineMs,
+    });
+    return isNewWrite(deps, write, cell) ? { cell, isLookUpOnly: true } : undefined;
+  } catch (error) {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
+}
+
+/** Reports whether the cell shows no earlier attempt and no pending fence. Throws like `firstOutcome`. */
+function isNewWrite({ clock }: Deps, write: PreparedWrite, cell: Cell): boolean {
+  const { retryable } = write;
+  if (hasPendingResolution(cell) || mayHaveEarlierCreation(write, cell)) return false;
+  return !retryable || firstOutcome(cell, retryable, clock.nowMs()) === undefined;
+}
+
+function mayHaveEarlierCreation(write: PreparedWrite, cell: Cell): boolean {
+  return unlessLong(() => findEarlierCreation(write, cell) !== undefined) ?? true;
+}
+
+/** A refused write starts the confirmation itself, because no other write may be left to do so. */
+function checkCapacity(
+  { confirmer }: QuorumDeps,
+  { key, retryable }: PreparedWrite,
+  cell: Cell,
+): void {
+  if (!retryable) return;
+  // An LWW write returns only its own record, so `cell` is the one to check.
+  if (key.convergence.isLww) confirmer.confirmIfDue(key, cell);
+  try {
+    checkUnsharedRecords(cell);
+    checkRivals(cell);
+  } catch (error) {
+    confirmer.confirmIfDue(key, cell);
+    if (hasCandidates(cell)) confirmer.finalize(key, cell);
+    throw error;
+  }
+}
+
+/** Returns the key's current state. `majorityCell` comes from an earlier majority read. */
+async function readState(
+  deps: Deps,
+  { key, plan, change, level, readCurrent }: PreparedWrite,
+  majorityCell: Cell | undefined,
+): Promise<Cell> {
+  // At a session level, only the session's own read is certain to cover its token.
+  if (majorityCell && level.floor === 'none') return majorityCell;
+  let cell = await readCurrent();
+  if (!change.keepExpiry || isGlobal(key, plan)) return cell;
+  const nearest = nearestMajority(key, plan);
+  // The expiry is that of the version that the writer saw, which may be on other replicas or in another region.
+  for (const next of isLocal(key, nearest) ? [nearest, globalMajority(key, plan)] : [nearest]) {
+    if (key.convergence.reflects(cell, change.seen.context)) break;
+    cell = key.convergence.join(cell, (await read(deps, key, next)).cell);
+  }
+  return cell;
+}
+
+/**
+ * Checks the existence of a plain value's record, and returns the state that it checked. `found` was read at the
+ * write's level. Only a majority can show that a record is absent, and a creation needs one of all regions.
+ */
+async function confirmExistence(
+  deps: Deps,
+  write: PreparedWrite,
+  { route, found, nowMs }: { route: Route; found: Cell; nowMs: number },
+): Promise<Cell> {
+  const { keyspace, key, plan, guard } = write;
+  const entryOf = (cell: Cell) => toEntry(keyspace, key.ref.key, { cell, nowMs });
+  const majorityFor = route.raisedBy === 'chosenId' ? globalMajority : nearestMajority;
+  const isUnconfirmed = !isGlobal(key, plan) && entryOf(found).live.length === 0;
+  const cell = isUnconfirmed
+    ? key.convergence.join(found, (await read(deps, key, majorityFor(key, plan))).cell)
+    : found;
+  for (;;) {
+    const refusal = checkExistence(write, entryOf(cell));
+    if (!refusal) return cell;
+    if (!(await guard?.refresh())) throw refusal.error;
+  }
+}
+
+/** Reads the key from one replica. Returns undefined if none responds. */
+function readOne(deps: Deps, { key, plan }: PreparedWrite): Promise<Cell | undefined> {
+  const { startMs, deadlineMs } = plan;
+  return read(deps, key, { startMs, deadlineMs, need: 1, writeBack: false }).then(
+    ({ cell }) => cell,
+    () => undefined,
+  );
+}
+
+/**
+ * Ignores consensus versions that only a session's read found: one replica may hold a version that was never chosen.
+ */
+function withoutUnchosen(cell: Cell | undefined, onMajority: Cell | undefined): Cell | undefined {
+  if (!cell || !onMajority || cell === onMajority) return cell;
+  return join(onMajority, certainPart(cell));
+}
+
+function extendToReplace(change: Change, cell: Cell): Change {
+  const { context, writeIds } = seenOf(cell);
+  const seen = {
+    context: merge(context, change.seen.context),
+    writeIds: [...new Set([...writeIds, ...change.seen.writeIds])],
+  };
+  return { ...change, seen };
+}
+
+/**
+ * Writes one version of a MERGE document. If the minting replica lacks state that the change depends on, reads a
+ * majority and retries with that state. A local write first tries the majority of its own region.
+ *
+ * Throws BAD_USER_INPUT if an edit does not fit the document, and the errors of `write` and `read`.
+ */
+async function writeDocument(
+  deps: Deps,
+  request: {
+    readonly key: PlacedKey;
+    readonly plan: Plan;
+    readonly change: Change;
+    /** The state that an `overwrite`, or a removal without a context, replaces. */
+    readonly replaced: Cell | undefined;
+    /** The state that was read before the write, if any; the minting replica may lack it. */
+    readonly current: Cell | undefined;
+  },
+): Promise<WriteResult> {
+  const { key, plan, replaced, current } = request;
+  const rebasing = withPauses(deps.clock, () => rebaseOn(request.change, replaced));
+  let change = rebasing instanceof Promise ? await rebasing : rebasing;
+  const isOnQuorum = isGlobal(key, plan) && !plan.sloppy;
+  const verifiesExpiry = isOnAnyQuorum(key, plan);
+  // Only a majority read shows that a consensus version was chosen.
+  if (current) change = withKnownState(change, isOnQuorum ? current : certainPart(current));
+  else if (verifiesExpiry) change = { ...change, ...extendMerging(change, { verifiesExpiry }) };
+  let hasReadMajority = isOnQuorum && current !== undefined;
+  for (let next = change; ;) {
+    try {
+      return await mintAndForward(deps, key, { plan, change: next });
+    } catch (error) {
+      // The minting replica may have missed the record's creation.
+      const mayExist =
+        !hasReadMajority && error instanceof StoreError && error.code === 'NOT_FOUND';
+      if (!(error instanceof QuorumReadRequiredError) && !mayExist) throw error;
+      const readPlan = (hasReadMajority ? globalMajority : nearestMajority)(key, plan);
+      hasReadMajority = true;
+      const { cell } = await read(deps, key, readPlan);
+      if (isLocal(key, readPlan)) {
+        // One region cannot know whether a consensus version was chosen, or whether the context is lost.
+        next = withKnownState(next, certainPart(cell));
+        continue;
+      }
+      const missing = await findContext(deps, key, { seen: next.seen, cell, plan: readPlan });
+      next = withKnownState(next, join(cell, missing));
+      // Drop the context. Anything in it that is still missing is on no replica.
+      next = { ...next, seen: { ...next.seen, context: new Map() } };
+    }
+  }
+}
+
+function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {
+  return !plan.sloppy && (isGlobal(key, plan) || isLocal(key, plan));
+}
+
+function withKnownState(change: Change, cell: Cell): Change {
+  const found = join(cell, change.merging?.found ?? emptyCell);
+  return { ...change, ...extendMerging(change, { found }) };
+}
+
+/** Returns the change as if its writer had just read `cell`, if there is one. */
+function rebaseOn(change: Change, cell: Cell | undefined): Change {
+  if (!cell) return change;
+  const seen = seenOf(ordinaryPart(cell));
+  const isPut = change.merging?.edits === 'PUT';
+  const basis = isPut ? { seen: seenOf(cell).context, ...documentFingerprints(cell) } : undefined;
+  return { ...change, seen, ...extendMerging(change, { found: ordinaryPart(cell), basis }) };
+}
+
+function extendMerging(
+  { merging }: Change,
+  overrides: Partial<MergingChange>,
+): { readonly merging?: MergingChange } {
+  return merging ? { merging: { ...merging, ...overrides } } : {};
+}
+
+/**
+ * Returns the ordinary writes that a MERGE writer has seen but `cell`, a majority's state, lacks. A write applies only
+ * its differences from them, so without them it would neither store what it kept nor remove what it omitted.
+ *
+ * Throws QUORUM_UNAVAILABLE if a replica that did not respond may hold them.
+ */
+async function findContext(
+  deps: Deps,
+  key: PlacedKey,
+  { seen, cell, plan }: { seen: Seen; cell: Cell; plan: Plan },
+): Promise<Cell> {
+  // A consensus version that a majority lacks was not chosen.
+  const wanted = withoutActor(withoutActor(seen.context, PI), CONSENSUS_ACTOR);
+  const isCovered = (cells: readonly Cell[]): boolean =>
+    includes(pastOf(cells.reduce(join, cell)), wanted);
+  if (isCovered([])) return emptyCell;
+  const round = await callAll(deps, key.targets, {
+    deadlineMs: plan.deadlineMs,
+    call: ({ replica }) => replica.read(key.ref, plan),
+    enough: (replies) => isCovered(replies.map((reply) => reply.cell)),
+  });
+  const cells = cellsOf(round.replies);
+  if (isCovered(cells) || cells.length === key.targets.length)
+    return ordinaryPart(cells.reduce(join, emptyCell));
+  throw new StoreError(
+    'QUORUM_UNAVAILABLE',
+    `Cannot write to keyspace "${key.keyspace}": no reachable replica has the version that the context was read from. Retry later, or read the key again and use the new context.`,
+    {
+      required: key.targets.length,
+      alive: cells.length,
+      perReplica: round.attempts.map((attempt) => outcomeOf(attempt)),
+    },
+  );
+}

@@ -1,0 +1,201 @@
+/** Keeps clients' writes to children and parents from racing with a cascade. See docs/internals/cascades.md. */
+import {
+  ordinaryPart,
+  unreplacedVersions,
+  type Cell,
+} from '../../../replication/causality/cell.ts';
+import type { Deps } from '../../../replication/coordinator/deps.ts';
+import type { Plan } from '../../../replication/coordinator/plan.ts';
+import { replicateCell } from '../../../replication/coordinator/read/read-covering.ts';
+import { StoreError } from '../../../base/errors.ts';
+import { findChanged } from '../../../base/json/equal.ts';
+import { namesIn } from '../../../base/json/pointer.ts';
+import type { RecordShape } from '../../models/model.ts';
+import { linksOf } from '../../metadata/keyspaces/link.ts';
+import type { Directory } from '../../metadata/keyspaces/directory.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { mirroredKeyspaces } from '../../metadata/keyspaces/mirrored-keyspaces.ts';
+import { mayHaveModel } from '../../metadata/keyspaces/model-guards.ts';
+import type { Entry } from '../store.ts';
+import type { PreparedWrite } from './prepared-write.ts';
+
+type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection' | 'isUndecided'>;
+
+/** The rest of a request's time is for the write itself, which would otherwise end with an unknown outcome. */
+const cascadeTimeFraction = 0.75;
+
+export interface CascadeWriteDeps extends Deps {
+  readonly directory: Pick<Directory, 'require' | 'checkWritable' | 'isRecent' | 'list' | 'mirror'>;
+  readonly finishCascades: (parent: Entry, deadlineMs: number) => Promise<void>;
+}
+
+/** Returns the fields that have `onDelete`. While a push is published, either shape can be the newer one. */
+function referencesOf({ keyspace, record }: Write): readonly string[] {
+  const cascades = [...(keyspace.model?.cascades ?? []), ...(record?.shape.cascades ?? [])];
+  return cascades.map(({ field }) => field);
+}
+
+/** A `@generated` ID always names the same record, which may have its remaining children back. */
+function isReusable(shape: RecordShape | undefined): boolean {
+  return shape?.isParent === true && !shape.isGenerated;
+}
+
+function isReusableParent({ keyspace, record }: Write): boolean {
+  return isReusable(keyspace.model) || isReusable(record?.shape);
+}
+
+/** Returns true if the write is to a reusable parent, or a push could make it one. */
+export function mayBeReusableParent(write: Write): boolean {
+  const { keyspace } = write;
+  return isReusableParent(write) || (mayHaveModel(keyspace) && !keyspace.model?.isGenerated);
+}
+
+function takesPartInCascades(write: Write): boolean {
+  return referencesOf(write).length > 0 || isReusableParent(write);
+}
+
+/** Returns true for a generic update that creates a child or a parent if there is none. */
+export function mayCreateByEdits(write: Write): boolean {
+  const { keyspace, record, protection, change } = write;
+  if (!keyspace.model || record || protection) return false;
+  return Array.isArray(change.merging?.edits) && takesPartInCascades(write);
+}
+
+/** Returns whether the write can move a child or reuse a parent's ID. Only consensus orders those with a cascade. */
+export function mayRaceWithCascade(write: Write): boolean {
+  const { keyspace, record, change, isUndecided } = write;
+  if (!(keyspace.model ?? record) || !takesPartInCascades(write)) return false;
+  const edits = change.merging?.edits ?? 'PUT';
+  if (edits === 'PUT') return !record && change.value !== null;
+  if (isUndecided && mayCreateByEdits(write)) return true;
+  const references = referencesOf(write);
+  return edits.some(({ path }) => path === '' || references.includes(namesIn(path)[0] ?? ''));
+}
+
+/** Returns settings under which a write could start now. Throws if the gateway cannot confirm that it has them. */
+async function confirmSettings(
+  { directory }: CascadeWriteDeps,
+  { tenant, name }: Keyspace,
+  { deadlineMs }: Plan,
+): Promise<Keyspace> {
+  const current = await directory.require(tenant, name, deadlineMs);
+  await directory.checkWritable(current, deadlineMs);
+  return current;
+}
+
+/** Throws WRITE_UNCERTAIN if a slow write without consensus could have raced with a cascade that was added meanwhile. */
+export async function checkLateWrite(deps: CascadeWriteDeps, write: PreparedWrite): Promise<void> {
+  const { keyspace, plan, change } = write;
+  const current = await confirmSettings(deps, keyspace, plan).catch((error: unknown) => {
+    // Its error would claim that nothing was written.
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  });
+  if (current) {
+    const now = { ...write, keyspace: current };
+    const isKnown = referencesOf(now).every((field) => referencesOf(write).includes(field));
+    if (!mayRaceWithCascade(now) || (isKnown && mayRaceWithCascade(write))) return;
+  }
+  const message = current
+    ? 'A push added onDelete during this write, so a cascade may have overridden it.'
+    : 'This write was slow, and the gateway cannot confirm that no cascade was added meanwhile.';
+  throw new StoreError('WRITE_UNCERTAIN', message, { writeId: change.writeId });
+}
+
+/** Returns whether a new sibling could refer to another parent than the stored versions. That would be a move. */
+export function mayMoveAsSibling(write: PreparedWrite, before: Entry): boolean {
+  const { guard, change } = write;
+  const [references, value] = [referencesOf(write), change.value];
+  if (references.length === 0 || value === null) return false;
+  // The result must not reveal the references of a hidden record.
+  if (guard && !guard.canRead(before)) return true;
+  return before.live.some((stored) => findChanged(references, stored.value ?? value, value));
+}
+
+/** Stops a write until `afterCascades` has finished the cascades of the deletion that it would replace. */
+class UnfinishedDeletion extends StoreError {
+  readonly write: PreparedWrite;
+  readonly deletions: readonly string[];
+  /** Undefined if the write's settings do not call its model a parent, but may be outdated. */
+  readonly parent: Entry | undefined;
+
+  constructor(write: PreparedWrite, deletions: readonly string[], parent: Entry | undefined) {
+    super('CONFLICT', 'The record was deleted, and its cascade may still be running.');
+    this.write = write;
+    this.deletions = deletions;
+    this.parent = parent;
+  }
+}
+
+/** Returns an error if the write would create a parent that could inherit the children of a deleted one. */
+export function checkInheritance(write: PreparedWrite, before: Entry): StoreError | undefined {
+  if (before.live.length > 0) return undefined;
+  return isReusableParent(write)
+    ? checkDeletions(write, before.cell, before)
+    : checkOutdatedWrite(write, before.cell);
+}
+
+/** Checks a write without consensus too. A known parent is created only by consensus. */
+export function withInheritanceCheck(write: PreparedWrite): PreparedWrite {
+  if (isReusableParent(write)) return write;
+  const checkCell = (cell: Cell) => checkOutdatedWrite(write, cell);
+  return { ...write, change: { ...write.change, checkCell } };
+}
+
+function checkOutdatedWrite(write: PreparedWrite, cell: Cell): StoreError | undefined {
+  const mayBeOutdated = write.isSlow() || (write.keyspace.model !== undefined && write.isCutOff());
+  return mayBeOutdated && mayBeReusableParent(write) ? checkDeletions(write, cell) : undefined;
+}
+
+function checkDeletions(write: PreparedWrite, cell: Cell, parent?: Entry): StoreError | undefined {
+  const { change, keepChildren, finishedDeletions } = write;
+  const isDeletion = change.value === null && !Array.isArray(change.merging?.edits);
+  if (isDeletion || keepChildren) return undefined;
+  const deletions = unreplacedVersions(cell).flatMap(({ value, writeId }) =>
+    value === null && !finishedDeletions?.includes(writeId) ? writeId : [],
+  );
+  return deletions.length > 0 ? new UnfinishedDeletion(write, deletions, parent) : undefined;
+}
+
+/** Throws unless the keyspace is still no parent. An older release did not mark parents, so the links are checked too. */
+async function checkNotParent(deps: CascadeWriteDeps, known: Keyspace, plan: Plan): Promise<void> {
+  const { directory } = deps;
+  const current = await confirmSettings(deps, known, plan);
+  if (isReusable(current.model))
+    throw new StoreError('CONTENDED', 'A push added onDelete during this write. Retry it.');
+  if (!current.model || directory.isRecent(current)) return;
+  const { tenant, name } = current;
+  const keyspaces =
+    mirroredKeyspaces(directory, tenant) ??
+    (await directory.list(tenant, { need: 1, writeBack: false }));
+  if (!linksOf(keyspaces).some(({ parent }) => parent.name === name)) return;
+  const message = `Cannot write to keyspace "${name}": creating a deleted parent again needs a majority of the replicas.`;
+  throw new StoreError('QUORUM_UNAVAILABLE', message);
+}
+
+/**
+ * Runs a write or a transaction. If it meets a deleted parent, finishes that deletion's cascades, and runs it again with
+ * the deletion's write ID. Throws CONTENDED if the plan leaves too little time.
+ */
+export async function afterCascades<T>(
+  deps: CascadeWriteDeps,
+  plan: Plan,
+  run: (finishedDeletions: readonly string[]) => Promise<T>,
+): Promise<T> {
+  for (let finished: readonly string[] = []; ;) {
+    try {
+      return await run(finished);
+    } catch (error) {
+      if (!(error instanceof UnfinishedDeletion)) throw error;
+      const { write, deletions, parent } = error;
+      if (parent) {
+        // The round may have found the deletion on one replica, which the cascade's own majority could miss.
+        const cell = ordinaryPart(parent.cell);
+        if (cell.siblings.length > 0) await replicateCell(deps, write.key, { plan, cell });
+        const nowMs = deps.clock.monotonicMs();
+        await deps.finishCascades(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
+      } else await checkNotParent(deps, write.keyspace, plan);
+      finished = [...finished, ...deletions];
+    }
+  }
+}

@@ -1,0 +1,155 @@
+import type { AttemptConfirmer } from '../../../replication/coordinator/write/attempt-confirmer.ts';
+import { StoreError } from '../../../base/errors.ts';
+import { mapInSlices } from '../../../base/runtime/time-slices.ts';
+import type { ReadCache } from '../cache/read-cache.ts';
+import { writeParentsFirst } from './parents-first.ts';
+import { inTurn } from '../records/validation-turns.ts';
+import type { RequestLifecycle } from '../request/request-lifecycle.ts';
+import { withLevel } from '../request/request-plan.ts';
+import { failedItem, type RequestScope } from '../request/request-scope.ts';
+import { checkCount, checkEdits, checkValue, checkWriteOptions } from '../request/validation.ts';
+import type { SessionManager } from '../sessions/session-manager.ts';
+import type { Session } from '../sessions/session.ts';
+import type {
+  BatchItemResult,
+  Call,
+  CompareAndSetArguments,
+  CompareAndSetResult,
+  PutManyArguments,
+  PutManyResult,
+  Request,
+  StoreWriteResult,
+} from '../store.ts';
+import type { WriterDeps } from './by-consensus.ts';
+import { prepareWrite, verifyExpectation, type PrepareWriteDeps } from './prepared-write.ts';
+import { writeVersion } from './writer.ts';
+
+/** The consensus of `coordinator` must wait for intents. */
+interface KeyWriteDeps extends PrepareWriteDeps {
+  readonly coordinator: WriterDeps;
+  readonly confirmer: AttemptConfirmer;
+  readonly cache: ReadCache;
+  readonly requests: RequestLifecycle;
+  readonly sessions: SessionManager;
+}
+
+type Write = Request<'put' | 'update' | 'delete'>;
+
+export async function writeOne(
+  deps: KeyWriteDeps,
+  { caller, options }: Call,
+  write: Write,
+): Promise<StoreWriteResult> {
+  const scope = await deps.requests.startWrite(caller, write, options);
+  const { result, addTo } = await inTurn(deps.coordinator.clock, scope.keyspace, () =>
+    apply(deps, scope, write),
+  );
+  return deps.requests.finish(scope, addTo(scope.session), result);
+}
+
+/** The items run concurrently and fail alone, except as `writeParentsFirst` describes. */
+export async function writeMany(
+  deps: KeyWriteDeps,
+  { caller, options }: Call,
+  { keyspace, items }: PutManyArguments,
+): Promise<PutManyResult> {
+  const { requests } = deps;
+  checkCount(items.length, 'items');
+  for (const item of items) checkWriteOptions(item);
+  const keys = items.map(({ key }) => key);
+  const scope = await requests.start(caller, keyspace, { options, path: 'write', keys });
+  let { session } = scope;
+  const run = async (item: PutManyArguments['items'][number]): Promise<BatchItemResult> => {
+    const { key, value } = item;
+    const write: Write =
+      value === null
+        ? { ...item, keyspace, kind: 'delete' }
+        : { ...item, keyspace, kind: 'put', value };
+    try {
+      const { result, addTo } = await apply(deps, scope, write);
+      session = addTo(session);
+      return { key, result: requests.finish(scope, session, result) };
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      return failedItem(key, error);
+    }
+  };
+  const results = await writeParentsFirst(deps, scope, items, async (ready) => {
+    // The patterns of a model's checks can make an item costly to validate.
+    const started = mapInSlices(deps.coordinator.clock, ready, (item) => {
+      const running = run(item);
+      // It is awaited only once all items have started.
+      running.catch(() => undefined);
+      return running;
+    });
+    return Promise.all(started instanceof Promise ? await started : started);
+  });
+  const isUntracked = !scope.isListed && !scope.isUnlistedOnQuorum;
+  return requests.finish(scope, session, { results, isUntracked });
+}
+
+/** Performs one write of a started request. `addTo` adds the write to a session. */
+async function apply(
+  deps: KeyWriteDeps,
+  requested: RequestScope,
+  write: Write,
+): Promise<{ result: Omit<StoreWriteResult, 'session'>; addTo: (session: Session) => Session }> {
+  const { keyspace, caller } = requested;
+  const prepared = prepareWrite(deps, requested, {
+    args: write,
+    value: write.kind === 'put' ? checkValue(keyspace, write.value) : null,
+    edits: write.kind === 'update' ? checkEdits(keyspace, write) : undefined,
+    fingerprintExtras: [],
+  });
+  const writing = writeVersion(deps.coordinator, prepared);
+  const written = await deps.cache.invalidateAfter(writing, caller, [write]);
+  const { cell, receipt, overwritten = 0, raisedTo } = written;
+  const scope = raisedTo
+    ? { ...requested, resolved: { ...requested.resolved, ...raisedTo } }
+    : requested;
+  deps.confirmer.confirmIfDue(prepared.key, cell);
+  const merging = deps.reader.entry({ keyspace, key: write.key }, cell);
+  const entry = merging instanceof Promise ? await merging : merging;
+  const { writeId } = prepared.change;
+  return {
+    result: { entry, writeId, overwritten, receipt: withLevel(keyspace, scope.resolved, receipt) },
+    addTo: (session) => deps.requests.afterWrite(scope, session, { entry, writeId, receipt }),
+  };
+}
+
+export async function writeIfExpected(
+  deps: KeyWriteDeps,
+  { caller, options }: Call,
+  args: CompareAndSetArguments,
+): Promise<CompareAndSetResult> {
+  const { requests, sessions } = deps;
+  const linearizable = { ...options, level: 'LINEARIZABLE', replicas: undefined } as const;
+  const scope = await requests.startWrite(caller, args, linearizable);
+  const { keyspace, resolved, session } = scope;
+  const value = args.value === undefined ? null : checkValue(keyspace, args.value);
+  const request = { args, value, fingerprintExtras: [args.expect] };
+  const turn = inTurn(deps.coordinator.clock, keyspace, () => prepareWrite(deps, scope, request));
+  const prepared = turn instanceof Promise ? await turn : turn;
+  const expect = verifyExpectation(deps.signer, keyspace, args);
+  const { keepChildren } = args;
+  const writing = writeVersion(deps.coordinator, { ...prepared, expect, keepChildren });
+  const written = await deps.cache.invalidateAfter(writing, caller, [args]);
+  const { cell, receipt, applied = true } = written;
+  deps.confirmer.confirmIfDue(prepared.key, cell);
+  const merging = deps.reader.entry({ keyspace, key: args.key }, cell);
+  const entry = merging instanceof Promise ? await merging : merging;
+  const { writeId } = prepared.change;
+  const after = applied
+    ? requests.afterWrite(scope, session, { entry, writeId, receipt })
+    : // A failed CAS counts as a read, so the session may inherit more dependencies than fit in a token.
+      await requests.fitSession(
+        scope,
+        sessions.afterRead(session, entry, { ...resolved, receipt }),
+      );
+  return requests.finish(scope, after, {
+    applied,
+    entry,
+    writeId: applied ? writeId : undefined,
+    receipt: withLevel(keyspace, resolved, receipt),
+  });
+}

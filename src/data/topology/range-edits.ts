@@ -1,0 +1,128 @@
+import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
+import { badInput } from '../../base/errors.ts';
+import { compareKeys } from '../../replication/placement/key-order.ts';
+import { rangesOfSplitKeys, type KeyRange } from '../../replication/placement/key-range.ts';
+import type { Topology } from '../../replication/placement/membership.ts';
+import { createPlacement } from '../../replication/placement/preference-list.ts';
+import type { Token } from '../../replication/placement/token.ts';
+import { shortHash } from './plan.ts';
+import { startChange, replaceRanges, topologyOf, type TopologyRecord } from './record.ts';
+
+/** Maximum ranges per keyspace. */
+export const maxRanges = 1_000;
+/** Limits the size of the topology record, which every gateway reads twice a second. */
+const maxRangeListBytes = 1_048_576;
+
+export type RangedKeyspace = Pick<
+  Keyspace,
+  'tenant' | 'storageName' | 'name' | 'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions'
+>;
+
+/** Returns the id under which the topology record stores a keyspace. */
+export function keyspaceId({
+  tenant,
+  storageName,
+}: Pick<RangedKeyspace, 'tenant' | 'storageName'>): string {
+  return `${tenant}/${storageName}`;
+}
+
+/** Returns a keyspace's ranges from the topology, or its initial ranges if they were never changed. */
+export function rangesIn(
+  { ranges }: Pick<Topology, 'ranges'>,
+  keyspace: RangedKeyspace,
+): readonly KeyRange[] {
+  return ranges?.[keyspaceId(keyspace)] ?? rangesOfSplitKeys(keyspace.splitKeys);
+}
+
+/** Splits a range at a key. Both halves stay on the same replicas. */
+export function splitAt(
+  ranges: readonly KeyRange[],
+  at: string,
+  isAutomatic?: true,
+): readonly KeyRange[] {
+  if (ranges.some(({ from }) => from === at))
+    throw badInput(`A range already starts at ${quote(at)}.`, 'at', { value: at });
+  if (ranges.length >= maxRanges)
+    throw badInput(
+      `The keyspace has too many ranges to split another (limit ${maxRanges}). Merge some first.`,
+      'at',
+      { limit: maxRanges },
+    );
+  const next = ranges.findIndex(({ from }) => compareKeys(from, at) > 0);
+  const index = next < 0 ? ranges.length : next;
+  const point = ranges[index - 1]?.point ?? 0;
+  const half: KeyRange = { from: at, point, ...(isAutomatic ? { isAutomatic } : {}) };
+  return ranges.toSpliced(index, 0, half);
+}
+
+/** Merges the range that starts at `at` into the previous range, whose ring point it takes. */
+export function mergeAt(ranges: readonly KeyRange[], at: string): readonly KeyRange[] {
+  if (at === '')
+    throw badInput(
+      'The first range has no previous range to merge with. Specify the start key of the second of the two ranges.',
+      'at',
+    );
+  return ranges.toSpliced(indexOfRange(ranges, at, 'at'), 1);
+}
+
+export function moveTo(
+  ranges: readonly KeyRange[],
+  from: string,
+  point: Token,
+): readonly KeyRange[] {
+  const rangeIndex = indexOfRange(ranges, from, 'from');
+  if (ranges[rangeIndex]?.point === point) return ranges;
+  return ranges.map((range, index) => (index === rangeIndex ? { ...range, point } : range));
+}
+
+/** Returns the index of the range that starts at `key`. Throws BAD_USER_INPUT if there is none. */
+export function indexOfRange(ranges: readonly KeyRange[], key: string, field: string): number {
+  const rangeIndex = ranges.findIndex(({ from }) => from === key);
+  if (rangeIndex >= 0) return rangeIndex;
+  const containing = ranges.findLast(({ from }) => compareKeys(from, key) <= 0);
+  throw badInput(
+    `No range starts at ${quote(key)}. That key is in the range that starts at ${quote(containing?.from ?? '')}.`,
+    field,
+    { value: key.slice(0, maxQuotedChars) },
+  );
+}
+
+/**
+ * Returns the record with a keyspace's ranges replaced. If any key changes replicas, this starts a topology change;
+ * otherwise it takes effect immediately. The record must have no change in progress.
+ */
+export function withRanges(
+  record: TopologyRecord,
+  keyspace: RangedKeyspace,
+  next: readonly KeyRange[],
+): TopologyRecord {
+  const id = keyspaceId(keyspace);
+  if (next === rangesIn(record, keyspace)) return record;
+  const before = { ...record.ranges, [id]: rangesIn(record, keyspace) };
+  const ranges = { ...record.ranges, [id]: next };
+  if (JSON.stringify(ranges).length > maxRangeListBytes)
+    throw badInput(
+      `The list of all ranges in the cluster would be too large (limit ${maxRangeListBytes} bytes). Split at shorter keys or merge ranges.`,
+      'at',
+    );
+  const plan = shortHash([record.epoch, id, next]);
+  const moving = startChange({ ...record, ranges: before }, { plan, ranges, lost: [] });
+  return movesKeys(topologyOf(moving), keyspace) ? moving : replaceRanges(record, ranges);
+}
+
+/** Returns true if any key gains a replica. */
+function movesKeys(topology: Topology, keyspace: RangedKeyspace): boolean {
+  const placement = createPlacement(topology, { ...keyspace, id: keyspaceId(keyspace) });
+  return Array.from({ length: placement.partitions }, (_, partition) =>
+    placement.preferenceList(partition),
+  ).some(
+    (list) => list.filter(({ role }) => role === 'primary').length > placement.replicationFactor,
+  );
+}
+
+const maxQuotedChars = 64;
+
+/** Escapes and truncates a user-supplied key for an error message. */
+export function quote(key: string): string {
+  return JSON.stringify(key.length > maxQuotedChars ? `${key.slice(0, maxQuotedChars)}…` : key);
+}

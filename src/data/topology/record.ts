@@ -1,0 +1,116 @@
+import {
+  createTopology,
+  moveStages,
+  type Copies,
+  type Member,
+  type MoveStage,
+  type Ranges,
+  type Topology,
+} from '../../replication/placement/membership.ts';
+import type { LeaderRecord } from './leaders/election.ts';
+
+/** A topology change in progress. `members`, `copies` and `ranges` describe the target layout. */
+export interface TopologyChange {
+  readonly plan: string;
+  readonly members: readonly Member[];
+  readonly copies?: Copies | undefined;
+  readonly ranges?: Ranges | undefined;
+  readonly stage: MoveStage;
+  /** While paused, no data is copied or deleted. Requests are still served. */
+  readonly isPaused: boolean;
+  /** True if the change is being rolled back. */
+  readonly isCancelled: boolean;
+  /** Permanently lost members. The change does not wait for them, and abandons data that only they hold. */
+  readonly lost: readonly string[];
+}
+
+/**
+ * The cluster-wide record of the members and any change in progress. It is updated by consensus among all members
+ * (`TopologyManager`).
+ *
+ * Every placement change creates a new epoch. A gateway may lag by one epoch, because quorums of adjacent epochs
+ * intersect. The mover prevents a larger lag by fencing older epochs on the replicas (`TopologyFence`).
+ */
+export interface TopologyRecord {
+  readonly epoch: number;
+  readonly partitions: number;
+  readonly members: readonly Member[];
+  readonly copies?: Copies | undefined;
+  readonly ranges?: Ranges | undefined;
+  readonly change?: TopologyChange | undefined;
+  /** Absent until the first election. Other updates preserve it. */
+  readonly leaders?: LeaderRecord | undefined;
+}
+
+export function topologyOf({ change, ...layout }: TopologyRecord): Topology {
+  const lost = change?.lost.length ? { lost: change.lost } : {};
+  const move = change && { ...layoutOf(change), stage: change.stage, ...lost };
+  return createTopology({ ...layout, move });
+}
+
+/**
+ * Starts a change in the FILL stage, in which requests still use the old replicas. `to`, `copies` and `ranges` default
+ * to the current layout.
+ */
+export function startChange(
+  record: TopologyRecord,
+  options: {
+    plan: string;
+    to?: readonly Member[];
+    copies?: Copies | undefined;
+    ranges?: Ranges;
+    lost: readonly string[];
+  },
+): TopologyRecord {
+  const { epoch, partitions } = record;
+  const { plan, to = record.members, lost } = options;
+  const { copies = record.copies, ranges = record.ranges } = options;
+  const flags = { isPaused: false, isCancelled: false, lost };
+  const layout = layoutOf({ members: to, copies, ranges });
+  const change = { plan, ...layout, stage: 'FILL', ...flags } as const;
+  return { epoch: epoch + 1, partitions, ...layoutOf(record), change };
+}
+
+/** Replaces the ranges in a new epoch. The caller must ensure that no key changes replicas. */
+export function replaceRanges(record: TopologyRecord, ranges: Ranges): TopologyRecord {
+  return { ...record, epoch: record.epoch + 1, ranges };
+}
+
+/** Extracts the fields that determine placement. */
+function layoutOf({
+  members,
+  copies,
+  ranges,
+}: Pick<TopologyRecord, 'members' | 'copies' | 'ranges'>) {
+  return { members, ...(copies ? { copies } : {}), ...(ranges ? { ranges } : {}) };
+}
+
+/** Advances to the next stage, or completes the change. Returns undefined if none is in progress. */
+export function advanceChange(record: TopologyRecord): TopologyRecord | undefined {
+  const { epoch, partitions, change } = record;
+  if (!change) return undefined;
+  const next = { epoch: epoch + 1, partitions };
+  const stage = moveStages[moveStages.indexOf(change.stage) + 1];
+  if (!stage) return { ...next, ...layoutOf(change) };
+  return { ...next, ...layoutOf(record), change: { ...change, stage } };
+}
+
+/**
+ * Reverses a change. The old replicas hold all data until the NEW stage; from then on, this returns undefined and only
+ * a new change can move the data back.
+ */
+export function cancelChange(record: TopologyRecord): TopologyRecord | undefined {
+  const { epoch, partitions, change } = record;
+  if (!change || change.stage === 'NEW') return undefined;
+  const { plan, lost } = change;
+  const flags = { isCancelled: true, isPaused: false, lost };
+  const reversed = { plan, ...layoutOf(record), stage: 'NEW', ...flags } as const;
+  return { epoch: epoch + 1, partitions, ...layoutOf(change), change: reversed };
+}
+
+/** Returns undefined if no change is in progress or it is already in that state. */
+export function setPaused(record: TopologyRecord, isPaused: boolean): TopologyRecord | undefined {
+  const { change } = record;
+  if (!change || change.isPaused === isPaused) return undefined;
+  return { ...record, change: { ...change, isPaused } };
+}

@@ -1,0 +1,268 @@
+import type { Cell } from '../../causality/cell.ts';
+import type { StoreError } from '../../../base/errors.ts';
+import { contains } from '../../indexing/selection.ts';
+import { keyAt } from '../../indexing/terms.ts';
+import { charsOf } from '../../replica/guard/traffic.ts';
+import type { ScanPage } from '../../replica/replica.ts';
+import type { Deps } from '../deps.ts';
+import { respondersOf, type PageBasis } from '../range/page-basis.ts';
+import { PageFill, rowsThatFit, valueBytes } from '../range/page-fill.ts';
+import { RangeFetcher, type ScanPosition } from '../range/range-fetcher.ts';
+import { frontierOf } from '../range/range-frontier.ts';
+import { END, PageOrder, type ScanMark } from '../range/range-order.ts';
+import {
+  checkRangeCapacity,
+  rangeError,
+  rangeReceipt,
+  type RangeOptions,
+} from '../range/range-report.ts';
+import type { PlacedRange, Scanner } from '../range/placed-range.ts';
+import { RangeQuorum } from '../range/range-quorum.ts';
+import { decideBatchSize, shouldEndEarly } from '../range/scan-budget.ts';
+import type { Receipt } from '../receipt.ts';
+import { retryOnStaleTopology } from '../topology-retry.ts';
+import { traced } from '../traced.ts';
+import { CandidateReader } from './candidates.ts';
+import { overflowError, withOverflow, type OverflowQuery } from './overflow.ts';
+import { mapWithPauses } from '../../../base/runtime/pauses.ts';
+import { takeSlice } from '../../../base/runtime/time-slices.ts';
+
+const parsedCharsPerMs = 200_000;
+
+export interface FindOptions extends RangeOptions, OverflowQuery {
+  /** The half-open range of positions that the page may cover. */
+  readonly bounds: { readonly from: string; readonly to: string };
+  /** Returns the one position at which a key with this cell belongs, or undefined if it does not match. */
+  readonly positionOf: (key: string, cell: Cell) => string | undefined;
+  /** Cells that the caller has read already. They are considered even if no replica lists them. */
+  readonly known?: ReadonlyMap<string, Cell> | undefined;
+}
+
+export interface FoundRow {
+  readonly position: string;
+  readonly key: string;
+  readonly cell: Cell;
+}
+
+export interface FoundPage {
+  /** The matching keys, in the requested order. */
+  readonly rows: readonly FoundRow[];
+  readonly more: boolean;
+  /** The last position scanned, if the page ended early after many candidates did not match. */
+  readonly upTo?: string;
+  readonly receipt: Receipt;
+  /** Undefined if the page ended early, or used more than the replicas' listings. */
+  readonly basis?: PageBasis | undefined;
+}
+
+/**
+ * Reads one page of an index. `placed` covers the whole keyspace, because any partition may hold a match.
+ *
+ * Replicas only list candidates. Each one is read at the plan's level and placed by the value that was read, so a stale
+ * replica can neither add a row nor misplace one. As in `range`, the page grows up to the frontier that a quorum of
+ * every group of primaries has passed.
+ *
+ * Rejects with INDEX_BUILDING, QUORUM_UNAVAILABLE, READ_TIMEOUT or OVERLOADED, or with BAD_USER_INPUT if the index has too
+ * many overflow entries.
+ */
+export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
+  const { plan, selection, bounds } = options;
+  const scannerOf = (replica: Scanner): Scanner =>
+    withOverflow(replica, { ...options, clock: deps.clock });
+  const scan = { ...bounds, index: selection.index.id, scannerOf };
+  return traced(deps, { name: 'find', plan }, () =>
+    retryOnStaleTopology(deps.clock, { placed, plan }, (current) =>
+      new IndexMerge(deps, new RangeQuorum({ ...current, ...scan }, plan), options).page(),
+    ),
+  );
+}
+
+const bytesPerCostUnit = 4_096;
+
+/**
+ * Returns how many skipped keys an entry counts as. Every entry carries its whole cell, so a large value with a long
+ * list could otherwise use up the timeout on each attempt at the same page.
+ */
+function costOf(cell: Cell): number {
+  return 1 + Math.floor(valueBytes(cell) / bytesPerCostUnit);
+}
+
+class IndexMerge {
+  readonly #deps: Deps;
+  readonly #quorum: RangeQuorum;
+  readonly #options: FindOptions;
+  readonly #order: PageOrder;
+  readonly #fetcher: RangeFetcher;
+  readonly #candidates: CandidateReader;
+  readonly #fill: PageFill;
+  readonly #rows: FoundRow[] = [];
+  /** The keys that have been read. Each is evaluated once, however many positions list it. */
+  readonly #evaluated = new Map<string, Cell>();
+  /** Matches whose position the scan has not reached yet. */
+  #ahead: FoundRow[] = [];
+  #decidedUpTo: string | undefined;
+  /** The number of positions decided. */
+  #passed = 0;
+  /** The cost of the positions that added no row to the page. See `costOf`. */
+  #skipped = 0;
+
+  constructor(deps: Deps, quorum: RangeQuorum, options: FindOptions) {
+    this.#deps = deps;
+    this.#quorum = quorum;
+    this.#options = options;
+    this.#order = new PageOrder(options.reverse);
+    this.#fill = new PageFill({ limit: options.limit, bytes: deps.pageBytes });
+    this.#fetcher = new RangeFetcher(deps, quorum, { ...options, order: this.#order });
+    this.#candidates = new CandidateReader(deps, quorum, {
+      plan: options.plan,
+      resolve: options.resolve,
+      sources: this.#fetcher.sources,
+    });
+  }
+
+  async page(): Promise<FoundPage> {
+    const { clock } = this.#deps;
+    const { plan, known = [] } = this.#options;
+    checkRangeCapacity(this.#quorum);
+    this.#fetcher.fetchNeeded(this.#position);
+    const evaluating = this.#evaluateEach(known);
+    if (evaluating instanceof Promise) await evaluating;
+    for (;;) {
+      this.#fetcher.adoptMatchingPages(this.#position);
+      const frontier = this.#frontier();
+      const isCaughtUp = frontier === undefined || (await this.#decideUpTo(frontier));
+      if (this.#fill.hasOverflowed || (isCaughtUp && frontier === END)) return this.#finish();
+      if (shouldEndEarly(plan, clock, this.#skipped)) return this.#finish(this.#decidedUpTo);
+      // Responses may have arrived while candidates were being read.
+      if (!isCaughtUp || frontier !== this.#frontier()) continue;
+      this.#fetcher.fetchNeeded(this.#position);
+      const leftMs = plan.deadlineMs - clock.monotonicMs();
+      if (leftMs <= 0) throw this.#error('late');
+      if (!this.#fetcher.canStillMeet) throw this.#error('unreachable');
+      await this.#fetcher.waitForProgress(leftMs, this.#position);
+    }
+  }
+
+  get #position(): ScanPosition {
+    return { decidedUpTo: this.#decidedUpTo, bytes: this.#fill.bytesLeft };
+  }
+
+  #frontier(): ScanMark | undefined {
+    return frontierOf(this.#fetcher.sources, this.#quorum.conditions, this.#order);
+  }
+
+  /** Decides one batch of positions. Returns true if every position up to the frontier is now decided. */
+  async #decideUpTo(frontier: ScanMark): Promise<boolean> {
+    const { sources } = this.#fetcher;
+    // Until candidates turn out not to match, read no more of them than the page can hold.
+    const wanted = Math.max(this.#options.limit + 1, this.#passed);
+    const agreed = this.#passed === 0 ? this.#candidates.agreedFirstPage(wanted) : undefined;
+    if (agreed) {
+      const accepting = this.#acceptPage(agreed);
+      if (accepting instanceof Promise) await accepting;
+      this.#advanceTo(frontier);
+      return true;
+    }
+    const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
+    const batch = listed.slice(0, Math.min(wanted, decideBatchSize));
+    const unread = batch.filter((position) => !this.#evaluated.has(keyAt(position)));
+    const evaluating = this.#evaluateEach(await this.#candidates.read(unread));
+    if (evaluating instanceof Promise) await evaluating;
+    for (const position of batch) this.#pass(position);
+    const isCaughtUp = batch.length === listed.length;
+    this.#advanceTo(isCaughtUp ? frontier : (batch.at(-1) ?? frontier));
+    return isCaughtUp;
+  }
+
+  #acceptPage(page: ScanPage['cells']): unknown {
+    const unread = new Map<string, Cell>();
+    for (const { key: position, stored } of page) {
+      const key = keyAt(position);
+      if (!this.#evaluated.has(key) && !unread.has(key)) unread.set(key, stored.cell);
+      this.#skipped += costOf(stored.cell);
+    }
+    this.#passed += page.length;
+    for (const source of this.#fetcher.sources) source.dropAll();
+    return this.#evaluateEach(unread);
+  }
+
+  /** Returns a promise if it has to wait for its turn or for a merge. */
+  #evaluateEach(cells: Iterable<readonly [key: string, cell: Cell]>): unknown {
+    const { clock } = this.#deps;
+    const all = [...cells];
+    const evaluate = () => mapWithPauses(clock, all, ([key, cell]) => this.#evaluate(key, cell));
+    const estimatedMs = all.reduce((sum, [, cell]) => sum + charsOf(cell), 0) / parsedCharsPerMs;
+    return (
+      (estimatedMs > 1 ? takeSlice(clock, estimatedMs) : undefined)?.then(evaluate) ?? evaluate()
+    );
+  }
+
+  #pass(position: string): void {
+    let cell: Cell | undefined;
+    for (const source of this.#fetcher.sources) {
+      cell ??= source.stored(position)?.cell;
+      source.drop(position);
+    }
+    this.#passed += 1;
+    if (cell) this.#skipped += costOf(cell);
+  }
+
+  /** Keeps a match even if the scan has passed its position, where a stale replica may not have listed it. */
+  #evaluate(key: string, cell: Cell): void {
+    this.#evaluated.set(key, cell);
+    const position = this.#options.positionOf(key, cell);
+    if (position !== undefined && contains(this.#options.bounds, position))
+      this.#ahead.push({ position, key, cell });
+  }
+
+  /** Moves the matches up to `mark` into the page. The scan never moves backward, although the frontier can. */
+  #advanceTo(mark: ScanMark): void {
+    const matches = this.#ahead;
+    this.#ahead = [];
+    for (const row of matches) {
+      if (this.#order.compareMarks(row.position, mark) > 0) {
+        this.#ahead.push(row);
+        continue;
+      }
+      this.#rows.push(row);
+      this.#fill.add(row.cell);
+      this.#skipped -= costOf(row.cell);
+    }
+    if (mark !== END && this.#order.isBeyond(mark, this.#decidedUpTo)) this.#decidedUpTo = mark;
+  }
+
+  #finish(upTo?: string): FoundPage {
+    const { clock, metrics, pageBytes } = this.#deps;
+    const { plan, limit } = this.#options;
+    metrics.quorums.inc({ kind: 'find', verdict: 'met' });
+    const sorted = this.#rows.toSorted((a, b) => this.#order.compare(a.position, b.position));
+    const rows = this.#fill.hasOverflowed
+      ? rowsThatFit(sorted, { limit, bytes: pageBytes })
+      : sorted;
+    const { stale, repaired } = this.#candidates;
+    const state = { sources: this.#fetcher.sources, stale, repaired, nowMs: clock.monotonicMs() };
+    return {
+      rows,
+      more: rows.length < sorted.length || upTo !== undefined,
+      receipt: rangeReceipt(this.#quorum, plan, state),
+      ...(upTo === undefined ? { basis: this.#basis(rows, sorted[rows.length]) } : { upTo }),
+    };
+  }
+
+  #basis(rows: readonly FoundRow[], next: FoundRow | undefined): PageBasis | undefined {
+    if (this.#candidates.hasReadMore || this.#options.known?.size) return undefined;
+    for (const { key } of rows) this.#evaluated.delete(key);
+    const others = Array.from(this.#evaluated, ([key, cell]) => ({ key, cell }));
+    return { replicas: respondersOf(this.#fetcher.sources), others, next: next?.position };
+  }
+
+  #error(verdict: 'late' | 'unreachable'): StoreError {
+    const { sources } = this.#fetcher;
+    this.#deps.metrics.quorums.inc({ kind: 'find', verdict });
+    const names = {
+      keyspace: this.#quorum.placed.keyspace,
+      index: this.#options.selection.index.name,
+    };
+    return overflowError(sources, names) ?? rangeError(this.#quorum, { sources, verdict });
+  }
+}

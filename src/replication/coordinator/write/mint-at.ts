@@ -1,0 +1,139 @@
+import { carriesWrite } from '../../causality/cell.ts';
+import { actorOf } from '../../causality/dot.ts';
+import { ReplicaError } from '../../replica/replica.ts';
+import { withDeadline } from '../../../base/runtime/deadline.ts';
+import type { Deps } from '../deps.ts';
+import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import type { Change } from './change.ts';
+import { recoveredMint, type Minted } from './minted.ts';
+import type { MintDeadlines } from './mint-deadlines.ts';
+
+interface MintAttempt {
+  readonly target: Target;
+  readonly plan: Plan;
+  readonly change: Change;
+  /** How long the replica may take to apply the write. */
+  readonly timeoutMs: number;
+}
+
+const retryDelayMs = 50;
+
+/**
+ * Mints a version on one replica. Returns a `ReplicaError` on failure, with `maybeApplied` set if the outcome could not
+ * be determined.
+ *
+ * A silent replica may or may not have minted the version, but cannot do so after the statement's deadline. From then
+ * on, the gateway also polls the replica on another connection, and uses whichever result arrives first.
+ *
+ * Rejects with the errors of `Minter.mint` that are not replica errors.
+ */
+export async function mintAt(
+  deps: Deps,
+  key: PlacedKey,
+  args: MintAttempt,
+): Promise<Minted | ReplicaError> {
+  const { clock, minter, hybridClock } = deps;
+  const { target, plan, change, timeoutMs } = args;
+  const { replica } = target;
+  const before = { incarnation: replica.incarnation, us: hybridClock.tick() };
+  const applyByMs = Math.min(clock.monotonicMs() + timeoutMs, plan.deadlineMs);
+  const deadlines: MintDeadlines = { applyByMs, deadlineMs: plan.deadlineMs, mayPostpone: true };
+  const location = { replica, ref: key.ref };
+  const site =
+    target.role === 'primary' ? { ...location, majority: retirementQuorum(key) } : location;
+  let lastError: ReplicaError | undefined;
+  const minting = minter
+    .mint(site, change, deadlines)
+    .catch((error: unknown) => asDefiniteFailure(error, (uncertain) => (lastError = uncertain)));
+  const settled = minting.catch(ignoreReplicaErrors);
+  for (let untilMs = applyByMs; ;) {
+    const result = await withDeadline(clock, settled, untilMs);
+    if (result) return result;
+    // A merge postpones the time to the deadline, and moves it forward again when it ends.
+    if (lastError || deadlines.applyByMs <= untilMs) break;
+    untilMs = Math.min(deadlines.applyByMs, clock.monotonicMs() + timeoutMs);
+  }
+  deadlines.mayPostpone = false;
+  if (deadlines.isMerging)
+    return new ReplicaError('TIMEOUT', 'timed out merging the document', false);
+  await clock.sleep(Math.max(0, deadlines.applyByMs - clock.monotonicMs()));
+  const polled = pollMintOutcome(deps, key, { ...args, before });
+  const outcome = Promise.any([minting, polled]).catch(ignoreReplicaErrors);
+  return (
+    (await withDeadline(clock, outcome, plan.deadlineMs)) ??
+    lastError ??
+    new ReplicaError('TIMEOUT', 'timed out', true)
+  );
+}
+
+/**
+ * Returns a replica error that certainly wrote nothing. Rethrows any other error, after passing an uncertain one to
+ * `onUncertain`.
+ */
+function asDefiniteFailure(
+  error: unknown,
+  onUncertain: (error: ReplicaError) => void,
+): ReplicaError {
+  if (!(error instanceof ReplicaError)) throw error;
+  if (!error.maybeApplied) return error;
+  onUncertain(error);
+  throw error;
+}
+
+function asReplicaError(error: unknown): ReplicaError {
+  if (error instanceof ReplicaError) return error;
+  throw error;
+}
+
+function ignoreReplicaErrors(error: unknown): undefined {
+  const causes: readonly unknown[] = error instanceof AggregateError ? error.errors : [error];
+  for (const cause of causes)
+    if (cause instanceof Error && !(cause instanceof ReplicaError)) throw cause;
+  return undefined;
+}
+
+/**
+ * Determines the outcome of an unanswered mint after its deadline. Rejects if it cannot.
+ *
+ * If the replica holds the version, it was minted. If the incarnation is unchanged and its latest dot for the key is
+ * below `before.us`, it was not, because the new dot's counter would be at least that.
+ */
+async function pollMintOutcome(
+  deps: Deps,
+  key: PlacedKey,
+  args: MintAttempt & { before: { incarnation: string | undefined; us: number } },
+): Promise<Minted | ReplicaError> {
+  const { clock } = deps;
+  const { before, plan, target, change } = args;
+  const { replica } = target;
+  for (let { timeoutMs } = args; ; timeoutMs *= 2) {
+    const deadlineMs = Math.min(clock.monotonicMs() + timeoutMs, plan.deadlineMs);
+    // A prepare with ballot 0 takes the row lock. It waits for a swap that is committing, and any later swap is past
+    // its deadline.
+    const stored = await replica
+      .prepare(key.ref, 0, { deadlineMs })
+      .then(() => replica.read(key.ref, { deadlineMs }))
+      .catch(asReplicaError);
+    if (stored instanceof ReplicaError) {
+      // A replica that is DOWN may not return in time, so stop polling.
+      if (stored.fault === 'DOWN' || clock.monotonicMs() >= plan.deadlineMs) throw stored;
+      await clock.sleep(retryDelayMs);
+      continue;
+    }
+    const { cell, emptied } = stored;
+    if (cell.siblings.some((version) => carriesWrite(version, change.writeId)))
+      return recoveredMint(cell);
+    const { incarnation } = replica;
+    // If the row was emptied, the version may have been minted here and handed over since.
+    const isSameIncarnation = incarnation !== undefined && incarnation === before.incarnation;
+    const isUntouched =
+      isSameIncarnation && (cell.context.get(actorOf(incarnation)) ?? 0) < before.us;
+    if (isUntouched && emptied === undefined)
+      return new ReplicaError('TIMEOUT', 'timed out; nothing was written', false);
+    throw new ReplicaError(
+      'TIMEOUT',
+      'timed out, and the key has changed on this replica since',
+      true,
+    );
+  }
+}

@@ -1,0 +1,223 @@
+import { fencedRetryError, idempotencyMismatchError, StoreError } from '../../../base/errors.ts';
+import {
+  NeverSentError,
+  InFlightLimitError,
+  ReplicaError,
+  DeadlinePassedError,
+  UniqueIndexFenceError,
+} from '../../replica/replica.ts';
+import type { Deps } from '../deps.ts';
+import {
+  listFenceError,
+  notAcceptedInTime,
+  quorumUnavailable,
+  sloppyNote,
+  writeUncertain,
+} from '../errors.ts';
+import { sortByHealth } from '../health-order.ts';
+import { probeHedge } from '../hedging.ts';
+import { withStaleCause } from '../topology-retry.ts';
+import { mintAt } from './mint-at.ts';
+import type { Change } from './change.ts';
+import {
+  FencedWriteError,
+  IdempotencyMismatchError,
+  SiblingLimitError,
+  maxSiblingChars,
+} from './compose.ts';
+import type { Minted } from './minted.ts';
+import { replicaTimeoutMs } from '../timeouts.ts';
+import type { PlacedKey, Plan, Target } from '../plan.ts';
+import { createAttempt, outcomeOf, type Attempt } from '../attempt.ts';
+import { scatter } from '../scatter.ts';
+
+export interface MintRequest {
+  readonly plan: Plan;
+  readonly change: Change;
+}
+
+/** A replica that responded this recently needs no liveness probe. */
+const recentResponseMs = 5;
+const recheckMs = 50;
+
+/**
+ * Mints a write's dot on the first healthy primary. A sloppy write can use a fallback, which holds the version until
+ * its hints are delivered (docs/internals/repair.md).
+ *
+ * Another replica is tried only if the previous one certainly did not and will not apply the write. Two dots would be
+ * two versions, and a client that replaced one would see the other reappear. To avoid that uncertainty, a replica that
+ * has not responded recently is first probed with a read; see also `mintAt`.
+ *
+ * An attempt that timed out without effect is retried until the deadline, so a distant or busy replica slows a write
+ * down rather than failing it.
+ *
+ * Rejects with WRITE_UNCERTAIN, or with QUORUM_UNAVAILABLE, OVERLOADED or TOO_MANY_SIBLINGS if nothing was written.
+ */
+export async function mintOnAnyReplica(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, change }: MintRequest,
+): Promise<{ minted: Minted; attempts: Attempt<unknown>[] }> {
+  const { clock } = deps;
+  const tried = new Map<Target, Attempt<unknown>>();
+  const createError = (uncertain: boolean): StoreError =>
+    mintError(key, { plan, change, attempts: [...tried.values()], uncertain });
+  for (let shouldRetry = true; shouldRetry;) {
+    shouldRetry = false;
+    for (const target of await responsiveFirst(deps, key, plan)) {
+      const startedMs = clock.monotonicMs();
+      if (startedMs >= plan.deadlineMs) throw createError(false);
+      const attempt: Attempt<unknown> = { ...createAttempt(target), status: 'PENDING', startedMs };
+      tried.set(target, attempt);
+      const result = await mintWithRetries(deps, key, { target, plan, change });
+      attempt.elapsedMs = clock.monotonicMs() - startedMs;
+      if (result instanceof ReplicaError) {
+        Object.assign(attempt, { status: result.fault, error: result });
+        if (result.maybeApplied) throw createError(true);
+        shouldRetry ||= isLate(result);
+        continue;
+      }
+      attempt.status = 'OK';
+      return { minted: result, attempts: [...tried.values()] };
+    }
+    if (shouldRetry) await waitForReplicas(deps, key, plan);
+  }
+  throw createError(false);
+}
+
+/**
+ * Waits until enough replicas are no longer DOWN, or until the deadline. A write's own timeouts can mark every replica
+ * DOWN during a short stall, and they would all reject an immediate retry.
+ */
+async function waitForReplicas({ clock }: Deps, key: PlacedKey, plan: Plan): Promise<void> {
+  const isLive = ({ replica }: Target): boolean => replica.state !== 'DOWN';
+  while (candidates(key, plan).filter(isLive).length < plan.need) {
+    const leftMs = plan.deadlineMs - clock.monotonicMs();
+    if (leftMs <= 0) return;
+    await clock.sleep(Math.min(recheckMs, leftMs));
+  }
+}
+
+/**
+ * Retries with a longer timeout while the replica is late but still responding to other calls. It is busy, and
+ * switching replicas would add load to both.
+ */
+async function mintWithRetries(
+  deps: Deps,
+  key: PlacedKey,
+  args: MintRequest & { target: Target },
+): Promise<Minted | ReplicaError> {
+  const { clock } = deps;
+  const { target, plan, change } = args;
+  for (let timeoutMs = replicaTimeoutMs(deps, target, plan); ;) {
+    const startedMs = clock.monotonicMs();
+    const result = await mintAt(deps, key, { ...args, timeoutMs }).catch((error: unknown) => {
+      throw toClientError(error, key, change);
+    });
+    const leftMs = plan.deadlineMs - clock.monotonicMs();
+    const isFinal = !(result instanceof ReplicaError) || result.maybeApplied || leftMs <= 0;
+    const wasNotExecuted =
+      result instanceof NeverSentError || result instanceof DeadlinePassedError;
+    if (isFinal || !wasNotExecuted || !target.replica.hasRespondedSince(startedMs)) return result;
+    timeoutMs = Math.max(2 * timeoutMs, leftMs / 2);
+  }
+}
+
+function toClientError(error: unknown, key: PlacedKey, change: Change): unknown {
+  if (error instanceof SiblingLimitError) return tooManySiblings(key, change, error);
+  if (error instanceof IdempotencyMismatchError) return idempotencyMismatchError();
+  if (error instanceof FencedWriteError) return fencedRetryError();
+  return error;
+}
+
+/** Reports whether the call could have succeeded with more time. */
+function isLate(error: ReplicaError): boolean {
+  return error.fault === 'TIMEOUT' || error instanceof DeadlinePassedError;
+}
+
+/** Returns the candidates for minting, with the first one that responds to a probe moved to the front. */
+async function responsiveFirst(deps: Deps, key: PlacedKey, plan: Plan): Promise<readonly Target[]> {
+  const targets = candidates(key, plan);
+  if (targets[0]?.replica.hasRespondedWithin(recentResponseMs)) return targets;
+  const { deadlineMs } = plan;
+  const round = await scatter(targets, {
+    clock: deps.clock,
+    plan: { need: 1, deadlineMs },
+    initialCalls: 1,
+    hedge: probeHedge(deps),
+    call: ({ replica }) => replica.read(key.ref, { deadlineMs }),
+  });
+  const [first] = round.replies;
+  if (!first) return targets;
+  return [first.target, ...targets.filter((target) => target !== first.target)];
+}
+
+/**
+ * Fallbacks follow primaries, because their versions must be handed over later. A write that waits only for its own
+ * region never mints in another, and one that waits for a single replica does so only as a last resort.
+ */
+function candidates({ targets, fallbacks, regions }: PlacedKey, plan: Plan): readonly Target[] {
+  const primaries = sortByHealth(targets);
+  const all = plan.sloppy ? [...primaries, ...sortByHealth(fallbacks)] : primaries;
+  if (!regions?.local || primaries.every(({ isRemote }) => isRemote)) return all;
+  const local = all.filter(({ isRemote }) => !isRemote);
+  if (plan.staysLocal && plan.groups) return local;
+  if (plan.need > 1) return all;
+  const live = local.filter(({ replica }) => replica.state !== 'DOWN');
+  return [...live, ...all.filter((target) => !live.includes(target))];
+}
+
+function mintError(
+  key: PlacedKey,
+  args: MintRequest & { attempts: readonly Attempt<unknown>[]; uncertain: boolean },
+): StoreError {
+  const { plan, change, attempts, uncertain } = args;
+  const tried = new Map(attempts.map((attempt) => [attempt.target, attempt]));
+  const targets = plan.sloppy ? [...key.targets, ...key.fallbacks] : key.targets;
+  const all = targets.map((target) => tried.get(target) ?? createAttempt(target));
+  if (uncertain) {
+    return writeUncertain(all, {
+      verdict: 'late',
+      required: plan.need,
+      acknowledged: 0,
+      writeId: change.writeId,
+      keyspace: key.keyspace,
+    });
+  }
+  return listFenceError(key.keyspace, all) ?? withStaleCause(notAppliedError(key, plan, all), all);
+}
+
+function notAppliedError(key: PlacedKey, plan: Plan, all: readonly Attempt<unknown>[]): StoreError {
+  const reachable = all.filter(
+    ({ target, error }) =>
+      !(plan.staysLocal && plan.groups && target.isRemote) &&
+      target.replica.state !== 'DOWN' &&
+      target.replica.hasRespondedSince(plan.startMs) &&
+      (error === undefined || isLate(error) || error instanceof InFlightLimitError),
+  );
+  const perReplica = all.map((attempt) => outcomeOf(attempt));
+  const details = { required: plan.need, alive: reachable.length, perReplica };
+  if (all.some(({ error }) => error instanceof UniqueIndexFenceError)) {
+    const message = `Cannot write to keyspace "${key.keyspace}": it has a new unique index that this gateway has not loaded yet. Retry in a few seconds, at LINEARIZABLE.`;
+    return new StoreError('QUORUM_UNAVAILABLE', message, details);
+  }
+  const subject = { verb: 'write', keyspace: key.keyspace } as const;
+  if (reachable.length >= plan.need) return notAcceptedInTime(subject, details);
+  return quorumUnavailable(subject, details, sloppyNote(key, plan.sloppy));
+}
+
+function tooManySiblings(
+  key: PlacedKey,
+  { maxSiblings }: Change,
+  { versions, chars }: SiblingLimitError,
+): StoreError {
+  const isCountLimit = versions >= maxSiblings;
+  const problem = isCountLimit
+    ? `has too many concurrent versions (limit ${maxSiblings})`
+    : `would exceed the size limit for concurrent versions (${chars} characters stored; limit ${maxSiblingChars})`;
+  return new StoreError(
+    'TOO_MANY_SIBLINGS',
+    `Cannot write to keyspace "${key.keyspace}": the key ${problem}. Read the key, merge its siblings, and put the result with the returned context.`,
+    { limit: isCountLimit ? maxSiblings : maxSiblingChars, versions, chars },
+  );
+}

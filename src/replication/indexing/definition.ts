@@ -1,0 +1,129 @@
+import { badInput } from '../../base/errors.ts';
+import { formatPath, namesIn } from '../../base/json/pointer.ts';
+
+/** How an index reads some of its fields. Each list is stored only if it is not empty. */
+export interface FieldOptions {
+  /** The `fields` whose strings are indexed by their `foldCase`. */
+  readonly caseInsensitiveFields?: readonly string[] | undefined;
+  /** The `fields` in which a numeric string, such as "1.50", is indexed as a number. */
+  readonly decimalFields?: readonly string[] | undefined;
+  readonly defaults?: readonly FieldDefault[] | undefined;
+}
+
+/** The value that is indexed for an object that lacks a field's member. */
+export interface FieldDefault {
+  /** One of the index's `fields`. */
+  readonly field: string;
+  /** JSON text. For a field with `*`, it is the whole list. */
+  readonly value: string;
+  /** True if the value also stands for a stored null. */
+  readonly replacesNull: boolean;
+}
+
+export interface IndexDefinition extends FieldOptions {
+  /** Starts every term of the index. It is never reused, so a recreated index cannot see old entries. */
+  readonly id: string;
+  readonly name: string;
+  /** JSON Pointers. In at most one of them, a `*` segment stands for each element of a list. */
+  readonly fields: readonly string[];
+  /** If true, no two live keys can have the same values in the fields. Stored only if true. */
+  readonly unique?: boolean | undefined;
+}
+
+export type IndexInput = Omit<IndexDefinition, 'id'>;
+
+/** Returns only the members that define an index, without those that are false or empty. */
+export function toIndexInput(index: IndexInput): IndexInput {
+  const { name, fields, unique } = index;
+  const { caseInsensitiveFields = [], decimalFields = [], defaults = [] } = index;
+  return {
+    name,
+    fields,
+    ...(unique && { unique }),
+    ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
+    ...(decimalFields.length > 0 && { decimalFields }),
+    ...(defaults.length > 0 && { defaults }),
+  };
+}
+
+/** How a field compares strings: by their bytes, by their `foldCase`, or by their numeric value. */
+export type Collation = 'exact' | 'caseInsensitive' | 'decimal';
+
+/** Returns the collation of the field at this position of the index. */
+export function collationAt(index: IndexInput, position: number): Collation {
+  const isField = (path: string): boolean => path === index.fields[position];
+  if (index.decimalFields?.some(isField)) return 'decimal';
+  return index.caseInsensitiveFields?.some(isField) ? 'caseInsensitive' : 'exact';
+}
+
+export function defaultAt(index: IndexInput, position: number): FieldDefault | undefined {
+  return index.defaults?.find(({ field }) => field === index.fields[position]);
+}
+
+/** Everything that is needed to compute the terms of a keyspace's cells. */
+export interface IndexCatalog {
+  /** Grows whenever an index is created or dropped. 0 if the keyspace has never had one. */
+  readonly version: number;
+  /** True in a MERGE keyspace, where the merged document is indexed instead of each version. */
+  readonly merges: boolean;
+  readonly indexes: readonly IndexDefinition[];
+}
+
+export const emptyCatalog: IndexCatalog = { version: 0, merges: false, indexes: [] };
+
+export const indexLimits = {
+  perKeyspace: 16,
+  fields: 8,
+  pathBytes: 256,
+  /** Longer terms are cut. A term and a key must fit in one row of a Postgres b-tree, which holds about 2,700 bytes. */
+  termBytes: 1_024,
+  /** The elements of a list in a unique index. In any index, a list of this length gets its entries. */
+  listElements: 100,
+  /** A list with more distinct elements, or with more characters in its terms, gets one overflow entry instead. */
+  listEntries: 1_000,
+  listChars: 131_072,
+  /** The keys with an overflow entry that a query reads from one replica, and the size of their cells. */
+  overflowKeys: 5_000,
+  overflowBytes: 16_777_216,
+  /** The violations that the failed build of a unique index lists. */
+  violations: 20,
+  /** The unique values that one write or transaction can claim. Each takes two consensus rounds. */
+  claims: 500,
+} as const;
+
+export const wildcard = '*';
+
+const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
+
+/** Throws BAD_USER_INPUT if the name or a field is invalid. */
+export function checkIndex({ name, fields }: IndexInput): void {
+  if (!namePattern.test(name)) {
+    const value = name.slice(0, 64);
+    const message = `Invalid index name ${JSON.stringify(value)}. Use 1 to 63 letters, digits, ".", "_" or "-", starting with a letter or digit.`;
+    throw badInput(message, 'name', { value });
+  }
+  if (fields.length < 1 || fields.length > indexLimits.fields) {
+    const message = `Index "${name}" must have 1 to ${indexLimits.fields} fields; got ${fields.length}.`;
+    throw badInput(message, 'fields', { limit: indexLimits.fields, value: fields.length });
+  }
+  fields.forEach((path, position) => {
+    const problem = findProblem(path, fields.slice(0, position));
+    if (problem === undefined) return;
+    const message = `Invalid field ${formatPath(path)} in index "${name}": ${problem}.`;
+    throw badInput(message, 'fields', { value: path.slice(0, 64) });
+  });
+}
+
+function findProblem(path: string, earlier: readonly string[]): string | undefined {
+  const bytes = Buffer.byteLength(path);
+  if (bytes > indexLimits.pathBytes)
+    return `it is ${bytes} bytes long (limit ${indexLimits.pathBytes})`;
+  if (!path.isWellFormed() || path.includes('\0')) return 'it must be valid Unicode without NUL';
+  if (path !== '' && !path.startsWith('/'))
+    return 'a field is a JSON Pointer that starts with "/", such as "/address/city" or "/tags/*"';
+  if (/~(?![01])/.test(path)) return 'write "~" as "~0", and "/" inside a name as "~1"';
+  if (namesIn(path).includes('')) return 'it has an empty segment. Remove the extra "/"';
+  if (earlier.includes(path)) return 'it is listed twice';
+  const lists = [...earlier, path].flatMap(namesIn).filter((segment) => segment === wildcard);
+  return lists.length > 1 ? 'an index can have only one "*" in all of its fields' : undefined;
+}

@@ -1,0 +1,157 @@
+import { badInput } from '../../base/errors.ts';
+import { prefixBounds } from '../placement/key-bounds.ts';
+import { compareKeys } from '../placement/key-order.ts';
+import { collationAt, type Collation, type IndexDefinition } from './definition.ts';
+import {
+  afterAllValues,
+  encodePrefix,
+  encodeValue,
+  parseValue,
+  type SkipReason,
+} from './encoding.ts';
+import { foldCase } from './fold-case.ts';
+import {
+  collate,
+  cutTerm,
+  isOverflowTerm,
+  positionOf,
+  skippedTerm,
+  strictTermsOf,
+  termPartsOf,
+  valuePrefix,
+} from './terms.ts';
+
+/** The conditions of an index query. `equal`, `from` and `to` are JSON texts; `prefix` is a plain string. */
+export interface Conditions {
+  /** The values of the leading fields. */
+  readonly equal?: readonly string[] | undefined;
+  /** An inclusive bound on the next field. */
+  readonly from?: string | undefined;
+  /** An exclusive bound on the next field. */
+  readonly to?: string | undefined;
+  readonly prefix?: string | undefined;
+}
+
+/** The terms that a query selects. The half-open bounds apply to both terms and positions, under `compareKeys`. */
+export interface Selection {
+  readonly index: IndexDefinition;
+  readonly from: string;
+  readonly to: string;
+  /** Set if the bounds had to be cut like terms, and so select too much. These apply to the uncut terms. */
+  readonly exact?: Bounds;
+}
+
+type Bounds = Pick<Selection, 'from' | 'to'>;
+
+/** Encodes the conditions by their fields' collations. Throws BAD_USER_INPUT if the conditions do not fit the index. */
+export function select(index: IndexDefinition, conditions: Conditions): Selection {
+  const { equal = [], from, to, prefix } = conditions;
+  checkShape(index, conditions);
+  const fixed = equal.map((text, at) => encodeArgument(text, 'equal', collationAt(index, at)));
+  const base = valuePrefix(index) + fixed.join('');
+  const collation = collationAt(index, equal.length);
+  if (prefix !== undefined) {
+    if (collation === 'decimal')
+      throw badInput(
+        `Argument "prefix" does not apply to index "${index.name}", which orders this field as numbers. Use "from" and "to".`,
+        'prefix',
+      );
+    encodeArgument(JSON.stringify(prefix), 'prefix', 'exact');
+    const start = base + encodePrefix(collation === 'exact' ? prefix : foldCase(prefix));
+    return between(index, { from: start, to: prefixBounds(start).to ?? base + afterAllValues });
+  }
+  const lower = from === undefined ? '' : encodeArgument(from, 'from', collation);
+  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', collation);
+  if (compareKeys(lower, upper) > 0)
+    throw badInput(
+      'Argument "from" sorts after "to". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".',
+      'from',
+    );
+  return between(index, { from: base + lower, to: base + upper });
+}
+
+function between(index: IndexDefinition, exact: Bounds): Selection {
+  const from = cutTerm(index, exact.from);
+  // U+0002 sorts after the separator, so this bound follows every position of the cut term.
+  const cut = cutTerm(index, `${exact.to}\u0002`);
+  const to = cut.length > exact.to.length ? exact.to : `${cut}\u0002`;
+  return from === exact.from && to === exact.to ? { index, from, to } : { index, from, to, exact };
+}
+
+/** Selects the keys that have data which the index leaves out, for one reason or for any. */
+export function selectSkipped(index: IndexDefinition, reason?: SkipReason): Selection {
+  const from = skippedTerm(index, reason);
+  return { index, from, to: `${from}~` };
+}
+
+export function contains({ from, to }: Bounds, position: string): boolean {
+  return compareKeys(position, from) >= 0 && compareKeys(position, to) < 0;
+}
+
+/**
+ * Returns the position of a key with these values (JSON texts), or undefined if none is selected. A key that has
+ * several positions in the selection belongs at the lowest, so that it appears once, in both directions.
+ */
+export function positionIn(
+  selection: Selection,
+  key: string,
+  values: readonly string[],
+): string | undefined {
+  const { index, exact = selection } = selection;
+  let lowest: string | undefined;
+  for (const value of values)
+    for (const term of candidateTerms(index, parseValue(value), exact))
+      if (contains(exact, term) && compareKeys(term, lowest ?? term) <= 0) lowest = term;
+  return lowest === undefined ? undefined : positionOf(cutTerm(index, lowest), key);
+}
+
+/** Returns uncut terms of a value of any size. They include the lowest one from `from` on. */
+function candidateTerms(
+  index: IndexDefinition,
+  value: unknown,
+  { from }: Bounds,
+): readonly string[] {
+  const strict = strictTermsOf(index, value);
+  if (!strict.some((term) => isOverflowTerm(index, term))) return strict;
+  const { head, elements, tail, skipped } = termPartsOf(index, value);
+  // The elements are compared on their own, because the other parts may be long.
+  const isAfterFrom = compareKeys(head, from) >= 0;
+  const rest = from.startsWith(head) ? from.slice(head.length) : afterAllValues;
+  const reachesFrom = (element: string): boolean =>
+    isAfterFrom || compareKeys(rest.startsWith(element) ? element + tail : element, rest) >= 0;
+  let lowest: string | undefined;
+  for (const element of elements)
+    if (compareKeys(element, lowest ?? element) <= 0 && reachesFrom(element)) lowest = element;
+  return [...strict, ...skipped, ...(lowest === undefined ? [] : [head + lowest + tail])];
+}
+
+function checkShape({ name, fields }: IndexDefinition, conditions: Conditions): void {
+  const { equal = [], from, to, prefix } = conditions;
+  const listed = fields.map((field) => JSON.stringify(field)).join(', ');
+  if (equal.length > fields.length) {
+    const message = `Argument "equal" has ${equal.length} values, but index "${name}" has only ${fields.length} (${listed}).`;
+    throw badInput(message, 'equal', { limit: fields.length, value: equal.length });
+  }
+  if (prefix !== undefined && (from ?? to) !== undefined)
+    throw badInput('Pass either "prefix" or "from"/"to", not both.', 'prefix');
+  const bound = (['from', 'to', 'prefix'] as const).find(
+    (field) => conditions[field] !== undefined,
+  );
+  if (bound === undefined || equal.length < fields.length) return;
+  const message = `Argument "${bound}" has no field to apply to: "equal" already fixes every field of index "${name}" (${listed}).`;
+  throw badInput(message, bound);
+}
+
+const problems: Partial<Record<SkipReason, string>> = {
+  OBJECT: 'must be a string, number, boolean or null; got an object',
+  LIST: 'must be a string, number, boolean or null; got a list. To search a list field, pass one element',
+  INVALID_STRING: 'is not well-formed Unicode: it contains a lone surrogate',
+};
+
+function encodeArgument(text: string, field: keyof Conditions, collation: Collation): string {
+  const encoded = encodeValue(collate(collation, parseValue(text)));
+  if (typeof encoded === 'string') return encoded;
+  const subject = field === 'equal' ? 'A value in "equal"' : `Argument "${field}"`;
+  const problem = problems[encoded.reason] ?? 'is a number whose exponent is out of range';
+  throw badInput(`${subject} ${problem}.`, field, { value: text.slice(0, 64).toWellFormed() });
+}

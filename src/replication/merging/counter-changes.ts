@@ -1,0 +1,119 @@
+import { compareDots } from '../causality/dot.ts';
+import {
+  distinctIncrements,
+  isSameIncrement,
+  latestReset,
+  resetParts,
+  resetTotalOf,
+} from './counter.ts';
+import { sumOf } from './decimal.ts';
+import type { DocumentEditor } from './editor.ts';
+import type { Part, PartOf } from './document.ts';
+import { isStepOver } from '../../base/runtime/steps.ts';
+import type { Steps } from '../../base/runtime/time-slices.ts';
+
+/** Adds to the running total of the minting replica. If the amount is that of `once` parts, `range` has their counters. */
+export function addToTotal(
+  editor: DocumentEditor,
+  at: string,
+  amount: string,
+  range?: { readonly first: number; readonly last: number },
+): void {
+  const { dot } = editor.by;
+  const partsHere = editor.at(at);
+  const own = partsHere.find(
+    (part): part is PartOf<'total'> => part.kind === 'total' && part.dot.actor === dot.actor,
+  );
+  const text = sumOf([own?.text ?? '0', amount]);
+  const [last, sum, first] = own?.folded ?? [0, '0'];
+  const next: Part = {
+    ...(own ? { ...own, dot, text } : { at, dot, kind: 'total', text, from: dot.counter }),
+    ...(range && {
+      folded: [Math.max(last, range.last), sumOf([sum, amount]), first ?? range.first],
+    }),
+  };
+  editor.set(at, [...partsHere.filter((part) => part !== own), next]);
+}
+
+/** Records an increment with an idempotency key as its own part, because it may be minted twice. */
+export function addIdempotent(
+  editor: DocumentEditor,
+  at: string,
+  { amount, id }: { amount: string; id: string },
+): void {
+  const { dot } = editor.by;
+  const partsHere = editor.at(at);
+  const own = partsHere.find(
+    (part): part is PartOf<'once'> => part.kind === 'once' && compareDots(part.dot, dot) === 0,
+  );
+  const text = sumOf([own?.text ?? '0', amount]);
+  editor.set(at, [
+    ...partsHere.filter((part) => part !== own),
+    { at, dot, kind: 'once', text, id },
+  ]);
+}
+
+/**
+ * Folds resets, and increments whose idempotency records have expired, into the minting replica's own totals. This is
+ * safe because the document contains everything that this replica has minted.
+ *
+ * Until then, an increment stays separate so that a retry on another replica counts once.
+ */
+export function* compactCounters(editor: DocumentEditor): Steps<void> {
+  for (const at of yield* editor.subtree('')) {
+    const partsHere = editor.at(at);
+    if (partsHere.some((part) => part.kind === 'taken')) foldResets(editor, at);
+    if (partsHere.some((part) => part.kind === 'once')) foldIncrements(editor, at);
+    if (isStepOver(partsHere.length + 1)) yield;
+  }
+}
+
+function foldIncrements(editor: DocumentEditor, at: string): void {
+  const { dot, hasRecord } = editor.by;
+  const partsHere = editor.at(at);
+  const first = new Set(distinctIncrements(partsHere));
+  const own = partsHere
+    .filter((part) => part.kind === 'once')
+    .filter((part) => part.dot.actor === dot.actor);
+  // Resets rely on the parts being folded in the order in which they were minted.
+  const firstRecorded = own.reduce(
+    (min, part) => (hasRecord(part.id) ? Math.min(min, part.dot.counter) : min),
+    Infinity,
+  );
+  const isDue = (part: Part): boolean =>
+    part.kind === 'once' && part.dot.actor === dot.actor && part.dot.counter < firstRecorded;
+  const due = own.filter(isDue);
+  if (due.length === 0) return;
+  const counted = due.filter((part) => first.has(part));
+  // Folding the attempt that counts also removes its duplicates.
+  const isFolded = (part: PartOf<'once'>): boolean =>
+    !first.has(part) && counted.some(({ id }) => isSameIncrement(id, part.id));
+  const remaining = partsHere.filter((part) => part.kind !== 'once' || !isFolded(part));
+  editor.set(
+    at,
+    remaining.filter((part) => !isDue(part)),
+  );
+  if (counted.length === 0) return;
+  // A document can have more parts than a call can have arguments, so `Math.min` cannot take them all.
+  const range = { first: Infinity, last: 0 };
+  for (const part of counted) {
+    range.first = Math.min(range.first, part.dot.counter);
+    range.last = Math.max(range.last, part.dot.counter);
+  }
+  addToTotal(editor, at, sumOf(counted.map(({ text }) => text)), range);
+}
+
+function foldResets(editor: DocumentEditor, at: string): void {
+  const { dot } = editor.by;
+  const partsHere = editor.at(at);
+  const next = partsHere.flatMap((part): Part[] => {
+    if (part.kind === 'total' && part.dot.actor === dot.actor) {
+      const less = latestReset(part, partsHere);
+      return [less && less !== part.less ? { ...part, dot, less } : part];
+    }
+    if (part.kind !== 'taken' || !(resetTotalOf(part, dot.actor) ?? part.once?.[dot.actor]))
+      return [part];
+    return resetParts({ at, dot }, part.totals, part.once ?? {});
+  });
+  editor.set(at, next);
+}

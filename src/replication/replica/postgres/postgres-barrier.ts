@@ -1,0 +1,137 @@
+import type { Clock } from '../../../base/runtime/clock.ts';
+import { withDeadline } from '../../../base/runtime/deadline.ts';
+import {
+  barrierLimits,
+  type Barrier,
+  type BarrierOptions,
+  type CellSource,
+  type SnapshotPosition,
+} from '../barrier.ts';
+import { ReplicaError, type CallOptions, type StoredCell } from '../replica.ts';
+import type { CallKind } from './batching/call-kind.ts';
+import { missingIdentityError } from './calls/cell-calls.ts';
+import { keysKind } from './calls/digest-calls.ts';
+import { wholeRead } from './calls/read-calls.ts';
+import { positionOfHead } from './changes/log-position.ts';
+import type { Connection } from './connection/connection.ts';
+import { toReplicaError } from './connection/errors.ts';
+import { headOfChanges } from './statements/change-statements.ts';
+
+/** Ends the snapshot of a frozen caller, which would hold back vacuum forever. */
+const snapshotIdleMs = 3_600_000;
+/** Ends a frozen caller's session before `hold`, when it blocks only maintenance and other barriers. */
+const openIdleMs = 10_000;
+
+/**
+ * A share lock waits for a vacuum, and writers would queue behind it. The last lock here waits without blocking them,
+ * and then keeps vacuums away. The first lasts as long as the snapshot, to which a rewritten table would look empty.
+ * Only Postgres 17 and later have `transaction_timeout`.
+ */
+const openSql = (waitMs: number): string => `
+  begin;
+  select set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
+  commit;
+  begin isolation level repeatable read read only;
+  set local idle_in_transaction_session_timeout = ${snapshotIdleMs};
+  set local lock_timeout = ${Math.max(1, Math.round(waitMs))};
+  lock table cells in access share mode;
+  savepoint barrier;
+  set local idle_in_transaction_session_timeout = ${openIdleMs};
+  lock table cells in share update exclusive mode`;
+
+/** The `select` is the transaction's first query, so it takes the snapshot. */
+const holdSql = `
+  set local lock_timeout = ${barrierLimits.drainMs};
+  set local idle_in_transaction_session_timeout = ${barrierLimits.holdMs};
+  lock table cells in share mode;
+  select state = 'admitted', epoch, head.* from replica, (${headOfChanges.text}) head`;
+
+/** Drops the locks and their timeouts, and keeps the snapshot. A barrier that expired has ended the session. */
+const releaseSql = 'rollback to savepoint barrier';
+
+interface BarrierDeps {
+  readonly id: string;
+  readonly clock: Clock;
+}
+
+/**
+ * A table lock and a snapshot in one transaction. Every write statement of every release conflicts with the lock, so
+ * writes need no check. The transaction never gets an ID, so it does not hold back the change log's cursors.
+ */
+export class PostgresBarrier implements Barrier, CellSource {
+  readonly id: string;
+  readonly #clock: Clock;
+  readonly #connection: Connection;
+
+  private constructor(connection: Connection, { id, clock }: BarrierDeps) {
+    this.id = id;
+    this.#clock = clock;
+    this.#connection = connection;
+  }
+
+  static async open(
+    connecting: Promise<Connection>,
+    options: BarrierDeps & BarrierOptions,
+  ): Promise<Barrier> {
+    const connection = await withDeadline(options.clock, connecting, options.deadlineMs);
+    if (!connection) {
+      connecting.then((late) => late.destroy()).catch(() => undefined);
+      throw timeoutError();
+    }
+    const barrier = new PostgresBarrier(connection, options);
+    await barrier.#await(connection.runScript(openSql(options.maintenanceWaitMs)), options);
+    return barrier;
+  }
+
+  async hold(options: CallOptions): Promise<SnapshotPosition> {
+    const [row] = await this.#await(this.#connection.runScript(holdSql), options);
+    if (!row) throw missingIdentityError();
+    const [isAdmitted, fence, ...head] = row;
+    return { ...positionOfHead(head), isAdmitted: isAdmitted === true, fence: Number(fence) };
+  }
+
+  async release(options: CallOptions): Promise<CellSource> {
+    await this.#await(this.#connection.runScript(releaseSql), options);
+    return this;
+  }
+
+  keyDigests: CellSource['keyDigests'] = (request, options) =>
+    this.#call(keysKind(request), undefined, options);
+
+  /** The cast is safe because the read omits no cell. */
+  readMany: CellSource['readMany'] = (refs, options) =>
+    this.#call(wholeRead, { refs, shared: undefined, digestOnly: false }, options) as Promise<
+      readonly StoredCell[]
+    >;
+
+  close(): void {
+    this.#connection.destroy();
+  }
+
+  async #call<Call, Reply>(
+    kind: CallKind<Call, Reply>,
+    call: Call,
+    options: CallOptions,
+  ): Promise<Reply> {
+    const running = this.#connection.run(kind.statement, kind.values([call], this.#connection));
+    const [reply] = kind.replies(await this.#await(running, options), [call]);
+    if (reply instanceof ReplicaError) throw reply;
+    return reply as Reply;
+  }
+
+  /** Any failure ends the transaction, so it also closes the session. */
+  async #await<T extends object>(work: Promise<T>, { deadlineMs }: CallOptions): Promise<T> {
+    try {
+      const result = await withDeadline(this.#clock, work, deadlineMs);
+      if (!result) throw timeoutError();
+      return result;
+    } catch (error) {
+      this.close();
+      throw toReplicaError(error);
+    }
+  }
+}
+
+function timeoutError(): ReplicaError {
+  return new ReplicaError('TIMEOUT', 'no response in time', false);
+}

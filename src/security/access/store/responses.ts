@@ -1,0 +1,199 @@
+import type { Signer } from '../../../data/service/signing/signer.ts';
+import type {
+  BatchItemResult,
+  Caller,
+  ClientReceipt,
+  CompareAndSetResult,
+  DeleteManyResult,
+  Entry,
+  EntryResult,
+  FindEachResult,
+  GetManyResult,
+  Page,
+  PutManyResult,
+  RangeResult,
+  SnapshotResult,
+  StoreResult,
+  StoreWriteResult,
+  TransactResult,
+  WriteRef,
+} from '../../../data/service/store.ts';
+import { userIdOf } from '../../tenancy/principal.ts';
+import { redactError, redactMessage, redactReceipt } from '../redact.ts';
+import { userTransactionId } from '../transaction-id.ts';
+import { withVisibleMembers } from '../visible-members.ts';
+import type { Written } from './write-keys.ts';
+
+/**
+ * Converts the store's results into one user's responses. It encrypts tokens, which contain key names, binds write IDs
+ * to the user, and removes the names of replicas and the hidden members of records. It copies fields one by one, so a
+ * new field is left out by default.
+ */
+export class Responses {
+  readonly #signer: Signer;
+  readonly #caller: Caller;
+
+  constructor(signer: Signer, caller: Caller) {
+    this.#signer = signer;
+    this.#caller = caller;
+  }
+
+  token(token: string): string {
+    return this.#signer.encrypt(token);
+  }
+
+  /** The session is signed and encrypted on first use, because many operations do not select it. */
+  common(result: StoreResult): StoreResult {
+    const encrypt = (): string => this.token(result.session);
+    let session: string | undefined;
+    return {
+      receipt: redactReceipt(result.receipt),
+      get session() {
+        return (session ??= encrypt());
+      },
+    };
+  }
+
+  entry(result: EntryResult): EntryResult {
+    return Object.assign(this.common(result), { entry: withVisibleMembers(result.entry) });
+  }
+
+  entries(result: GetManyResult): GetManyResult {
+    const entries = result.entries.map((entry) => withVisibleMembers(entry));
+    return Object.assign(this.common(result), { entries });
+  }
+
+  /** A ticket is always encrypted. */
+  snapshot(result: SnapshotResult): SnapshotResult {
+    return Object.assign(this.entries(result), { ticket: result.ticket });
+  }
+
+  range(result: RangeResult): RangeResult {
+    return Object.assign(this.common(result), this.#rowsOf(result));
+  }
+
+  pages({ pages, session }: FindEachResult): FindEachResult {
+    return {
+      pages: pages.map((page) => ({ receipt: redactReceipt(page.receipt), ...this.#rowsOf(page) })),
+      session: this.token(session),
+    };
+  }
+
+  /** Only a read that the rules allow in full has bare keys. See `unfilteredOptions`. */
+  #rowsOf(page: Page): Omit<Page, 'receipt'> {
+    const { bareKeys, hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
+    return {
+      edges: page.edges.map((edge) => new UserEdge(this, edge)),
+      ...(bareKeys && { bareKeys }),
+      hasNextPage,
+      hasPreviousPage,
+      ...(startCursor !== undefined && { startCursor: this.token(startCursor) }),
+      ...(endCursor !== undefined && { endCursor: this.token(endCursor) }),
+    };
+  }
+
+  /** The response has the fields of every kind of write. Only a failed `compareAndSet` lacks a write ID. */
+  write(written: Written): StoreWriteResult & CompareAndSetResult {
+    return new UserWriteResponse(this, written) as StoreWriteResult & CompareAndSetResult;
+  }
+
+  item(item: BatchItemResult): BatchItemResult {
+    const { key } = item;
+    if ('result' in item)
+      return { key, result: this.write({ result: item.result, entry: item.result.entry }) };
+    const { code, outcome, fields } = item.error;
+    const error = { code, message: redactMessage(item.error), outcome, ...(fields && { fields }) };
+    const { writeId } = item;
+    return { key, error, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
+  }
+
+  batch({ results, session, isUntracked }: PutManyResult): PutManyResult {
+    return {
+      results: results.map((item) => this.item(item)),
+      session: this.token(session),
+      isUntracked,
+    };
+  }
+
+  deletion({ deleted, failed, session }: DeleteManyResult): DeleteManyResult {
+    return { deleted, failed: failed.map((item) => this.item(item)), session: this.token(session) };
+  }
+
+  transaction(result: TransactResult): TransactResult {
+    const { applied, failed, transactionId, writeId } = result;
+    return {
+      ...this.entries(result),
+      applied,
+      failed: failed.map(({ keyspace, key }) => ({ keyspace, key })),
+      transactionId: userTransactionId(this.#signer, this.#caller.tenant, transactionId),
+      writeId: writeId && this.issueWriteId(writeId),
+    };
+  }
+
+  /** Pass `existingKey` only if the user may read that key. */
+  error(error: unknown, existingKey?: string): unknown {
+    return redactError(error, (writeId) => this.issueWriteId(writeId), existingKey);
+  }
+
+  issueWriteId(writeId: string): string {
+    return this.token(this.#signer.sign('userWriteId', this.#binding(), writeId));
+  }
+
+  /** Returns `ref` with the store's ID of the write. Throws BAD_USER_INPUT unless the ID was issued to this user. */
+  verify<Ref extends WriteRef>(ref: Ref): Ref {
+    const writeId = this.#signer.verify('userWriteId', this.#binding(), ref.writeId, 'writeId');
+    return { ...ref, writeId };
+  }
+
+  #binding(): readonly string[] {
+    return [this.#caller.tenant, userIdOf(this.#caller)];
+  }
+}
+
+/** Encrypts its cursor lazily, because most operations select only the last one. */
+class UserEdge {
+  readonly entry: Entry;
+  readonly #responses: Responses;
+  readonly #edge: RangeResult['edges'][number];
+
+  constructor(responses: Responses, edge: RangeResult['edges'][number]) {
+    this.entry = withVisibleMembers(edge.entry);
+    this.#responses = responses;
+    this.#edge = edge;
+  }
+
+  get cursor(): string {
+    return this.#responses.token(this.#edge.cursor);
+  }
+}
+
+/** Encrypts its tokens lazily, because most operations do not select the write ID. */
+class UserWriteResponse {
+  readonly entry: Entry;
+  readonly receipt: ClientReceipt;
+  readonly applied: boolean;
+  readonly overwritten: number;
+  readonly #responses: Responses;
+  readonly #result: StoreWriteResult | CompareAndSetResult;
+  #session: string | undefined;
+
+  constructor(responses: Responses, { result, entry }: Written) {
+    this.entry = withVisibleMembers(entry);
+    this.receipt = redactReceipt(result.receipt);
+    this.applied = !('applied' in result) || result.applied;
+    // It counts stored versions, so it is hidden along with the entry.
+    const isHidden = entry.cell.siblings.length === 0;
+    this.overwritten = 'overwritten' in result && !isHidden ? result.overwritten : 0;
+    this.#responses = responses;
+    this.#result = result;
+  }
+
+  get session(): string {
+    return (this.#session ??= this.#responses.token(this.#result.session));
+  }
+
+  get writeId(): string | undefined {
+    const { writeId } = this.#result;
+    return writeId && this.#responses.issueWriteId(writeId);
+  }
+}

@@ -1,0 +1,232 @@
+import { StoreError } from '../../../base/errors.ts';
+import { withoutBound } from '../../../data/service/cache/bound.ts';
+import { isInConflict } from '../../../data/service/entry.ts';
+import { requestTimes } from '../../../data/service/request/request-plan.ts';
+import { toData } from '../../../data/service/store-layer.ts';
+import type {
+  Call,
+  Caller,
+  ConsistencyOptions,
+  Data,
+  Entry,
+  KeyWrite,
+  RangeResult,
+  Request,
+  StoreLayer,
+  Tokens,
+} from '../../../data/service/store.ts';
+import type { AccessDeps } from '../access-deps.ts';
+import { LookupMemory } from '../lookups/lookup-memory.ts';
+import { quorumLevelOf } from '../lookups/lookup-reader.ts';
+import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
+import { TimeLimit } from '../time-limit.ts';
+import { startUserRequest, type UserRequest } from '../user-request.ts';
+import { deleteKeys, deleteVisibleRange } from './delete-keys.ts';
+import { findEachVisible, findVisible } from './read-index.ts';
+import { allowsKeys, checkKeys, getKey, getKeys } from './read-keys.ts';
+import { readVisibleRange } from './read-range.ts';
+import { Responses } from './responses.ts';
+import { snapshotKeys } from './snapshot-keys.ts';
+import { transactKeys } from './transact-keys.ts';
+import { writeKey, writeKeys } from './write-keys.ts';
+
+/** The methods that a USER may call. None passes a request through without a decision, and all others are refused. */
+export type UserStore = Data & Tokens & Pick<StoreLayer, 'keyspace'>;
+
+type PageRequest = Request<'range' | 'find' | 'conflicts'>;
+
+/** These may start from cached lookups, because they confirm them before they return anything. */
+const readKinds = new Set<Request['kind']>([
+  ...(['get', 'getEach', 'getMany'] as const),
+  ...(['range', 'find', 'findEach', 'conflicts'] as const),
+]);
+
+export function createUserStore(deps: AccessDeps): UserStore {
+  const { store, signer } = deps;
+  return {
+    ...createUserData(deps),
+    // Clients need a keyspace's settings to write correctly. The schema hides its rules.
+    keyspace: (caller, name) =>
+      respond(deps, caller, async () => {
+        const keyspace = await store.keyspace(caller, name);
+        return keyspace && redactKeyspace(keyspace);
+      }),
+    joinSessions: (caller, tokens, options) =>
+      respond(deps, caller, async (responses) =>
+        responses.token(await store.joinSessions(caller, tokens, options)),
+      ),
+    contextOf(entry: Entry, caller: Caller) {
+      // An entry that has left the user's view has no versions to replace.
+      const visible = entry.cell.siblings.length === 0 ? absentEntry(entry) : entry;
+      return signer.encrypt(store.contextOf(visible, caller));
+    },
+    signQueryCursor: (caller, scope, payload) =>
+      signer.encrypt(store.signQueryCursor(caller, scope, payload)),
+    openQueryCursor: (caller, scope, cursor) => store.openQueryCursor(caller, scope, cursor),
+  };
+}
+
+export function notForUsers(): Promise<never> {
+  const message = 'This operation is not available to the USER role.';
+  return Promise.reject(new StoreError('FORBIDDEN', message));
+}
+
+function createUserData(deps: AccessDeps): Data {
+  const { store } = deps;
+  const get = withRules(deps, async (request, read: Request<'get'>, options, responses) =>
+    responses.entry(await getKey(request, read, options)),
+  );
+  const scan = withRules(deps, async (request, page: PageRequest, options, responses) =>
+    responses.range(await scanVisible(request, page, options)),
+  );
+  const write = withRules(deps, async (request, intended: KeyWrite, options, responses) =>
+    responses.write(await writeKey(request, intended, options)),
+  );
+  return toData({
+    get,
+    getEach: withRules(deps, async (request, read, options, responses) => {
+      const { keyspace, keys } = read;
+      const readApart = () => {
+        const reads = keys.map((key) => get(request.call(options), { kind: 'get', keyspace, key }));
+        return Promise.all(reads.map((one) => one.catch((error: unknown) => error as Error)));
+      };
+      request.sharePolls(options);
+      if (!(await areReadable(request, keys).catch(() => false))) return readApart();
+      const reading = store
+        .read(request.call(options), read)
+        .then((results) =>
+          results.map((result) =>
+            result instanceof Error ? (responses.error(result) as Error) : responses.entry(result),
+          ),
+        );
+      return request.confirmRead(reading, () => allowsKeys(request, keys), readApart);
+    }),
+    getMany: withRules(deps, async (request, read, options, responses) =>
+      responses.entries(await getKeys(request, read, options)),
+    ),
+    snapshot: (call, read) =>
+      respond(deps, call.caller, async (responses, memory) =>
+        responses.snapshot(await snapshotKeys({ ...call, deps, memory }, read)),
+      ),
+    range: scan,
+    find: scan,
+    findEach: withRules(deps, async (request, args, options, responses) =>
+      responses.pages(await findEachVisible(request, args, options)),
+    ),
+    conflicts: scan,
+    put: write,
+    update: write,
+    delete: write,
+    compareAndSet: write,
+    putMany: withRules(deps, async (request, { items }, options, responses) =>
+      responses.batch(await writeKeys(request, items, options)),
+    ),
+    deleteMany: withRules(deps, async (request, args, options, responses) =>
+      responses.deletion(await deleteKeys(request, args, options)),
+    ),
+    deleteRange: withRules(deps, async (request, args, options, responses) => {
+      const result = await deleteVisibleRange(request, args, options);
+      const endCursor = result.endCursor && responses.token(result.endCursor);
+      return { ...responses.deletion(result), hasNextPage: result.hasNextPage, endCursor };
+    }),
+    transact: (call, args) =>
+      respond(deps, call.caller, async (responses, memory) =>
+        responses.transaction(await transactKeys({ ...call, deps, memory }, args)),
+      ),
+    // The write ID proves that the write was the caller's own, so it can be resolved even after access has ended.
+    resolveWrite: (call, ref) =>
+      respond(deps, call.caller, (responses) => store.resolve(call, responses.verify(ref))),
+    awaitReplication: (call, ref) =>
+      respond(deps, call.caller, async (responses) =>
+        redactReceipt(await store.resolve(call, responses.verify(ref))),
+      ),
+  });
+}
+
+async function areReadable(request: UserRequest, keys: readonly string[]): Promise<boolean> {
+  return checkKeys(request, keys);
+}
+
+function scanVisible(
+  request: UserRequest,
+  args: PageRequest,
+  options: ConsistencyOptions,
+): Promise<RangeResult> {
+  if (args.kind === 'find') return findVisible(request, args, options);
+  if (args.kind === 'range') return readVisibleRange(request, { args, options });
+  return readVisibleRange(request, { args, options: withoutBound(options), filter: isInConflict });
+}
+
+/** Returns the number of items that extend a request's default timeout. */
+function itemsOf(args: Request): number {
+  if (args.kind === 'findEach') return args.queries.length - 1;
+  return args.kind === 'putMany' ? args.items.length : 0;
+}
+
+/** Returns a handler that runs `handle` with the rules of the request's keyspace, and starts the request's timeout. */
+function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
+  deps: AccessDeps,
+  handle: (
+    request: UserRequest,
+    args: Args,
+    options: ConsistencyOptions,
+    responses: Responses,
+  ) => Promise<Result>,
+): (call: Call, args: Args) => Promise<Result> {
+  return ({ caller, options }, args) =>
+    respond(deps, caller, (responses, memory) => {
+      const { clock } = deps.coordinator;
+      const limit = new TimeLimit(
+        clock,
+        requestTimes(options, clock, deps.timeouts, itemsOf(args)),
+      );
+      const { refusesStale } = options;
+      const request = startUserRequest(deps, caller, args.keyspace, {
+        limit,
+        memory,
+        refusesStale,
+        writeStartMs: readKinds.has(args.kind) ? undefined : clock.monotonicMs(),
+      });
+      const run = (started: UserRequest) => handle(started, args, options, responses);
+      return request instanceof Promise ? request.then(run) : run(request);
+    });
+}
+
+async function respond<Result>(
+  deps: AccessDeps,
+  caller: Caller,
+  work: (responses: Responses, memory: LookupMemory) => Promise<Result>,
+): Promise<Result> {
+  const responses = new Responses(deps.signer, caller);
+  const memory = new LookupMemory(deps.openWorkspace, caller);
+  try {
+    return await work(responses, memory);
+  } catch (error) {
+    const isViolation = error instanceof StoreError && error.code === 'UNIQUE_VIOLATION';
+    if (!isViolation) throw responses.error(error);
+    throw responses.error(error, await readableExistingKey(deps, caller, error.details));
+  } finally {
+    memory.release();
+  }
+}
+
+/** Returns the `existingKey` of a UNIQUE_VIOLATION's details, or undefined unless the user may read that key now. */
+async function readableExistingKey(
+  deps: AccessDeps,
+  caller: Caller,
+  { keyspace, existingKey: key }: StoreError['details'],
+): Promise<string | undefined> {
+  if (typeof keyspace !== 'string' || typeof key !== 'string') return undefined;
+  try {
+    const request = await startUserRequest(deps, caller, keyspace);
+    if (await checkKeys(request, [key])) return key;
+    const level = quorumLevelOf(request.keyspace);
+    const { entry } = await deps.unlimitedStore.get(caller, { keyspace, key }, { level });
+    const [isVisible] = await request.checkEach([entry], () => request.allows('READ', entry));
+    return isVisible ? key : undefined;
+  } catch (error) {
+    // A denial or a failed read must not replace the violation, because it would describe the other key.
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,34 @@
+import { StoreError } from '../../base/errors.ts';
+import type { Clock } from '../../base/runtime/clock.ts';
+import { withDeadline } from '../../base/runtime/deadline.ts';
+import { withTimeLeft, type RequestTimes } from '../../data/service/request/request-plan.ts';
+import type { ConsistencyOptions } from '../../data/service/store.ts';
+
+/** Shares a request's timeout between reading its rules and lookups, and the request itself. */
+export class TimeLimit {
+  readonly #clock: Clock;
+  readonly #times: RequestTimes;
+
+  constructor(clock: Clock, times: RequestTimes) {
+    this.#clock = clock;
+    this.#times = times;
+  }
+
+  /** Rejects with READ_TIMEOUT at the deadline. The read continues, and fills the cache for a retry. */
+  async wait<T>(reading: Promise<T>): Promise<T> {
+    const wrapped = reading.then((result) => ({ result }));
+    const finished = await withDeadline(this.#clock, wrapped, this.#times.deadlineMs);
+    if (finished) return finished.result;
+    const message = 'The access rules or their lookups could not be read before the timeout.';
+    throw new StoreError('READ_TIMEOUT', message);
+  }
+
+  /** Returns the options with no more than the remaining time. */
+  apply(options: ConsistencyOptions): ConsistencyOptions {
+    const { startMs, deadlineMs } = this.#times;
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - startMs < 1) return options;
+    const remainingMs = Math.floor(deadlineMs - nowMs);
+    return withTimeLeft(options, Math.min(options.timeoutMs ?? Infinity, remainingMs));
+  }
+}

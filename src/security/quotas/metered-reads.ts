@@ -1,0 +1,49 @@
+import { StoreError, withoutStack } from '../../base/errors.ts';
+import { ReadMeter, type ReadMemory } from '../../replication/replica/read-meter.ts';
+import { toStore } from '../../data/service/store-layer.ts';
+import type { Call, Store } from '../../data/service/store.ts';
+import type { Admission } from './admission.ts';
+import { memoryPerByte, ResponseMeter } from './gateway-budget.ts';
+
+/** Runs a request, and charges the cells that it reads from the replicas to its caller. */
+export function withReadMeter<Result>(
+  admission: Admission,
+  { caller, options: { responseSize } }: Call,
+  request: () => Promise<Result>,
+): Promise<Result> {
+  const open = (): ReadMemory => {
+    const { budget } = admission;
+    const workspace = budget.openWorkspace(admission.holderOf(caller), Infinity);
+    const limit = budget.maxWorkBytes * memoryPerByte;
+    return {
+      maxBytes: limit,
+      checkLimit(bytes) {
+        if (responseSize instanceof ResponseMeter) responseSize.checkRoomFor(bytes);
+        if (bytes > limit) throw tooLargeError(limit);
+      },
+      resize: (bytes) => void workspace.resize(bytes),
+    };
+  };
+  return new ReadMeter(caller.tenant, open).run(request);
+}
+
+/** It states no size, because a user may not be allowed to read the keys. */
+function tooLargeError(limit: number): StoreError {
+  const message = `The stored values that the request reads need too much memory (limit ${limit} bytes). Read or change fewer keys at a time.`;
+  return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
+}
+
+/** Wraps a store so that each request is charged for its reads, whether or not it returns their values. */
+export function meterReads(store: Store, admission: Admission): Store {
+  const metered =
+    <R, Result>(send: (call: Call, request: R) => Promise<Result>) =>
+    (call: Call, request: R): Promise<Result> =>
+      withReadMeter(admission, call, () => send(call, request));
+  return toStore({
+    ...store,
+    read: metered(store.read),
+    scan: metered(store.scan),
+    write: metered(store.write),
+    resolve: metered(store.resolve),
+  });
+}

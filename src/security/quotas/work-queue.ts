@@ -1,0 +1,246 @@
+import type { Clock } from '../../base/runtime/clock.ts';
+import { TokenBucket } from '../../base/runtime/token-bucket.ts';
+import { OperationWindow } from './operation-window.ts';
+import type { TenantQueue } from './tenant-queue.ts';
+
+export interface WorkQueueOptions {
+  readonly clock: Pick<Clock, 'monotonicMs' | 'after' | 'endOfTick'>;
+  /** The queueing delay that running operations may cause. With 0, every operation starts immediately. */
+  readonly targetDelayMs?: number;
+  /** Returns how long calls wait for a connection to most replicas. */
+  readonly replicaDelayMs?: (nowMs: number) => number;
+}
+
+export interface QueuedTenant {
+  readonly quota: { readonly weight?: number | undefined };
+  readonly queue: TenantQueue;
+}
+
+export interface QueuedOperation {
+  readonly arrivedMs: number;
+  readonly timeoutMs: number;
+  readonly isAbandoned?: (() => boolean) | undefined;
+}
+
+/** How an operation's wait ended. Only after `started` must the caller call `finish`. */
+export type Turn = 'started' | 'expired' | 'abandoned';
+
+const defaultTargetDelayMs = 20;
+/** With no more operations than this, nothing waits and nothing is measured. */
+const lightLoad = 32;
+const sampleIntervalMs = 10;
+/** A longer gap between samples is a stall, which says nothing about how fast the queues move. */
+const maxSampleMs = 200;
+/** After this long at light load, the gateway forgets that it was congested. */
+const calmMs = 1_000;
+/** A tenant's first few operations ignore the window, up to a total for all tenants. A light tenant thus never waits. */
+const reserve = { perTenant: 16, total: 64 } as const;
+/** The parts of its timeout that an arrival may be expected to wait, and that it may wait. The rest is for running. */
+const timeoutShare = { expected: 1 / 2, actual: 3 / 4 } as const;
+/** A queue that is longer than a burst, or has just refused an arrival, allows only this wait, whatever the timeout. */
+const flood = { length: 500, memoryMs: 250, waitMs: 1_000 } as const;
+/**
+ * Refusing a request costs over half as much as serving a get, so unlimited refusals would leave no time for work.
+ * Arrivals beyond this rate wait instead, which keeps their connections from sending more.
+ */
+const refusalRate = { perSecond: 3_000, burst: 200 } as const;
+
+/**
+ * Starts as many operations as the `OperationWindow` allows, and keeps the rest waiting in one queue per tenant. A
+ * waiting operation costs no CPU and holds no locks, so those that run stay fast.
+ *
+ * Tenants that wait share the window by weight. An arrival is refused only by its own tenant's queue.
+ */
+export class WorkQueue {
+  /** Runs a task that starts operations. The HTTP server replaces it, so that new connections come first. */
+  schedule = (task: () => void): void => this.#options.clock.endOfTick(task);
+  readonly #options: WorkQueueOptions;
+  readonly #window: OperationWindow;
+  readonly #lightLoad: number;
+  readonly #refusals = new TokenBucket(refusalRate, 0);
+  /** The queues that may have waiters, in the order of their turns. */
+  #round: TenantQueue[] = [];
+  #running = 0;
+  /** The running operations that are among their tenant's first `reserve.perTenant`. */
+  #reserved = 0;
+  #waiting = 0;
+  #refused = 0;
+  #isSampling = false;
+  #isStartScheduled = false;
+  /** Time that advances with each sample, and so skips the stalls of the process. */
+  #sampledMs = 0;
+
+  constructor(options: WorkQueueOptions) {
+    const { targetDelayMs = defaultTargetDelayMs } = options;
+    this.#options = options;
+    this.#window = new OperationWindow(targetDelayMs);
+    this.#lightLoad = targetDelayMs === 0 ? Infinity : lightLoad;
+  }
+
+  get waiting(): number {
+    return this.#waiting;
+  }
+  get windowSize(): number {
+    return this.#window.size;
+  }
+  /** The number of arrivals refused, and of operations that expired while waiting. */
+  get refused(): number {
+    return this.#refused;
+  }
+
+  /** Returns true, and counts a refusal, if an arrival would wait too long for its timeout. */
+  refuses({ queue }: QueuedTenant, timeoutMs: number): boolean {
+    const maxMs = queue.length > flood.length ? flood.waitMs : Infinity;
+    if (!this.#refusesOver(queue, Math.min(maxMs, timeoutMs * timeoutShare.expected))) return false;
+    queue.refusedAtMs = this.#sampledMs;
+    return true;
+  }
+
+  /** Like `refuses`, for a request that has not been read. It spares a flood the cost of parsing. */
+  refusesUnread({ queue }: QueuedTenant): boolean {
+    const isFlooded = this.#sampledMs - queue.refusedAtMs < flood.memoryMs;
+    return isFlooded && this.#refusesOver(queue, flood.waitMs);
+  }
+
+  /** Starts an operation if it need not wait. The caller must then call `finish`. */
+  tryStart({ queue }: QueuedTenant): boolean {
+    if (queue.length > 0) return false;
+    const hasRoom = this.#waiting === 0 && this.#running < this.#limit();
+    if (!hasRoom && !this.#hasReserve(queue)) return false;
+    this.#countStart(queue);
+    this.#sampleIfLoaded();
+    return true;
+  }
+
+  /** Queues an operation for which `tryStart` returned false. */
+  wait({ queue, quota }: QueuedTenant, operation: QueuedOperation): Promise<Turn> {
+    const { clock } = this.#options;
+    const { promise, resolve } = Promise.withResolvers<Turn>();
+    const leave = (turn: Turn): void => {
+      this.#waiting -= 1;
+      resolve(turn);
+    };
+    const start = (): boolean => {
+      cancelExpiry();
+      const isWanted = operation.isAbandoned?.() !== true;
+      leave(isWanted ? 'started' : 'abandoned');
+      return isWanted;
+    };
+    const remove = queue.push({ start }, this.#sampledMs);
+    const expiresMs = operation.arrivedMs + operation.timeoutMs * timeoutShare.actual;
+    const cancelExpiry = clock.after(
+      Math.max(1, Math.ceil(expiresMs - clock.monotonicMs())),
+      () => {
+        remove();
+        this.#refused += 1;
+        leave('expired');
+      },
+    );
+    this.#waiting += 1;
+    if (!queue.isListed) this.#round.push(queue);
+    queue.isListed = true;
+    queue.weight = quota.weight ?? 1;
+    this.#sampleIfLoaded();
+    return promise;
+  }
+
+  finish({ queue }: QueuedTenant): void {
+    queue.running -= 1;
+    this.#running -= 1;
+    if (queue.running < reserve.perTenant) this.#reserved -= 1;
+    this.#scheduleStarts();
+  }
+
+  /** Counts an operation again, after it called `finish` to wait for another. It holds a turn, so it is not queued. */
+  resume({ queue }: QueuedTenant): void {
+    this.#countStart(queue);
+  }
+
+  /** Starting them now would let operations that need no I/O keep the event loop from turning. */
+  #scheduleStarts(): void {
+    if (this.#waiting === 0 || this.#isStartScheduled) return;
+    this.#isStartScheduled = true;
+    this.schedule(() => {
+      this.#isStartScheduled = false;
+      this.#startWaiting();
+    });
+  }
+
+  #refusesOver(queue: TenantQueue, limitMs: number): boolean {
+    if (!queue.wouldWaitOver(limitMs, this.#sampledMs)) return false;
+    if (this.#refusals.waitMs(1, this.#sampledMs) > 0) return false;
+    this.#refusals.take(1);
+    this.#refused += 1;
+    return true;
+  }
+
+  #hasReserve({ running }: TenantQueue): boolean {
+    return running < reserve.perTenant && this.#reserved < reserve.total;
+  }
+
+  #limit(): number {
+    return this.#isLoaded() ? this.#window.size : this.#lightLoad;
+  }
+
+  #isLoaded(): boolean {
+    return this.#running + this.#waiting >= this.#lightLoad;
+  }
+
+  #countStart(queue: TenantQueue): void {
+    if (queue.running < reserve.perTenant) this.#reserved += 1;
+    queue.running += 1;
+    this.#running += 1;
+  }
+
+  /** Fills the window, and then the reserve. Each pass gives one turn to every tenant that runs less than its share. */
+  #startWaiting(): void {
+    const limit = this.#limit();
+    while (this.#running < limit && this.#waiting > 0) {
+      for (const queue of this.#round) queue.isListed = queue.length > 0;
+      const round = this.#round.filter(({ isListed }) => isListed);
+      // The shares add up to the limit, so some tenant is below its share.
+      const sharePerWeight = limit / round.reduce((sum, { weight }) => sum + weight, 0);
+      let served = 0;
+      for (const queue of round) {
+        if (this.#running >= limit) break;
+        served += 1;
+        if (queue.running < queue.weight * sharePerWeight && queue.startNext())
+          this.#countStart(queue);
+      }
+      this.#round = [...round.slice(served), ...round.slice(0, served)];
+    }
+    for (const queue of this.#round)
+      while (queue.length > 0 && this.#hasReserve(queue))
+        if (queue.startNext()) this.#countStart(queue);
+  }
+
+  #sampleIfLoaded(): void {
+    if (this.#isSampling || !this.#isLoaded()) return;
+    this.#isSampling = true;
+    this.#sampleLater(0);
+  }
+
+  /** The lateness of the timer is the delay of the event loop. */
+  #sampleLater(lightForMs: number): void {
+    const { clock, replicaDelayMs } = this.#options;
+    const setMs = clock.monotonicMs();
+    clock.after(sampleIntervalMs, () => {
+      const nowMs = clock.monotonicMs();
+      const elapsedMs = nowMs - setMs;
+      this.#sampledMs += Math.min(elapsedMs, maxSampleMs);
+      this.#window.observe({
+        elapsedMs,
+        delayMs: Math.max(elapsedMs - sampleIntervalMs, replicaDelayMs?.(nowMs) ?? 0),
+        running: this.#running,
+        hasBacklog: this.#waiting > 0,
+      });
+      this.#scheduleStarts();
+      if (this.#isLoaded()) this.#sampleLater(0);
+      else if (lightForMs < calmMs) this.#sampleLater(lightForMs + elapsedMs);
+      else {
+        this.#isSampling = false;
+        this.#window.reset();
+      }
+    });
+  }
+}
