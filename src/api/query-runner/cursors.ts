@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { badInput } from '../../base/errors.ts';
-import type { Mark, SortOrder } from '../../data/queries/sort-order.ts';
+import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Caller, Tokens } from '../../data/service/store.ts';
 
 export interface Position {
-  readonly mark: Mark;
+  /** The place in the order. Cursors that clients hold contain this name. */
+  readonly mark: SortKey;
   /**
    * The store's cursors, by the ID of their scan. Only hidden or deleted rows lie between the mark and each of them. A
    * plan without that scan ignores them.
@@ -51,7 +52,7 @@ export class QueryCursors {
   async open(
     token: string,
     field: 'after' | 'before',
-    readKey: (id: string) => Promise<Mark | undefined>,
+    readKey: (id: string) => Promise<SortKey | undefined>,
   ): Promise<Position> {
     const text = this.#store.openQueryCursor(this.#caller, this.#scope(), token);
     if (text === undefined)

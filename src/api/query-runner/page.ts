@@ -1,8 +1,8 @@
 import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 import { PageCollector, type PageSize, type Sortable } from '../../data/queries/page-collector.ts';
 import { orderings, type Plan } from '../../data/queries/plan.ts';
-import { frontierOf, placeOf } from '../../data/queries/scan-marks.ts';
-import type { Mark, SortOrder } from '../../data/queries/sort-order.ts';
+import { frontierOf, placeOf } from '../../data/queries/scan-places.ts';
+import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import { shownBytesOf } from '../../data/service/records/shown-size.ts';
 import type { Entry, Page } from '../../data/service/store.ts';
@@ -42,7 +42,7 @@ export class PageTask implements Task {
   readonly #request: PageRequest;
   readonly #maxSorted: number;
   readonly #collector: PageCollector<Item>;
-  readonly #progress = new Map<OpenScan, { frontier: Mark; lastKey?: Mark }>();
+  readonly #progress = new Map<OpenScan, { frontier: SortKey; lastKey?: SortKey }>();
   #heldBytes = 0;
 
   /** The task gives up once it has read `maxSorted` records. */
@@ -77,7 +77,7 @@ export class PageTask implements Task {
     if (this.#hasMore() !== undefined || this.hasGivenUp) return [];
     if (this.#request.isLate() && this.#shortPageEnd()) return [];
     const last = this.#collector.lastCandidate;
-    const isNeeded = (frontier: Mark): boolean =>
+    const isNeeded = (frontier: SortKey): boolean =>
       !last || this.#request.order.compare(last, frontier) > 0;
     return this.#unfinished().flatMap(([scan, { frontier }]) => (isNeeded(frontier) ? scan : []));
   }
@@ -162,9 +162,9 @@ export class PageTask implements Task {
   }
 
   /** Returns undefined once all scans have ended. */
-  #frontier(): Mark | undefined {
+  #frontier(): SortKey | undefined {
     const { order } = this.#request;
-    let lowest: Mark | undefined;
+    let lowest: SortKey | undefined;
     for (const [{ isDone }, { frontier }] of this.#progress)
       if (!isDone && (!lowest || order.compare(frontier, lowest) < 0)) lowest = frontier;
     return lowest;
@@ -224,10 +224,10 @@ function firstSizeOf({ scans, ordering }: Plan, { offset, limit }: PageSize): nu
 /** Signs its cursor lazily, because most operations select only the last one, if any. */
 class QueryEdge {
   readonly entry: Entry;
-  readonly #mark: Mark;
+  readonly #mark: SortKey;
   readonly #cursors: QueryCursors;
 
-  constructor(entry: Entry, key: Mark, cursors: QueryCursors) {
+  constructor(entry: Entry, key: SortKey, cursors: QueryCursors) {
     this.entry = entry;
     this.#mark = key;
     this.#cursors = cursors;

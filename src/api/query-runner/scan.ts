@@ -3,7 +3,7 @@ import { keyAfter, type KeyBounds } from '../../replication/placement/key-bounds
 import { compareKeys } from '../../replication/placement/key-order.ts';
 import { intersect, isKeyBound } from '../../data/queries/conditions.ts';
 import type { Scan, Source } from '../../data/queries/plan.ts';
-import type { Place } from '../../data/queries/scan-marks.ts';
+import type { Place } from '../../data/queries/scan-places.ts';
 import type { IndexPlace } from '../../data/service/indexes/index-api.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { lengthOf, type Batch, type Read } from './reads.ts';

@@ -1,9 +1,9 @@
 import type { Scalar } from './query.ts';
-import type { Mark, SortOrder } from './sort-order.ts';
+import type { SortKey, SortOrder } from './sort-order.ts';
 
 export interface Sortable<Content> {
   readonly id: string;
-  readonly key: Mark;
+  readonly key: SortKey;
   /** The size that counts toward the page. */
   readonly bytes: number;
   /** Undefined once it has been shed. The caller must read it again if the item ends up on the page. */
@@ -73,7 +73,7 @@ export class PageCollector<Item extends Sortable<unknown>> {
   }
 
   /** The key at which the page would end if no more matches arrived. Undefined if there are too few to fill it. */
-  get lastCandidate(): Mark | undefined {
+  get lastCandidate(): SortKey | undefined {
     return this.#pending[this.missing - 1]?.key;
   }
 
@@ -85,7 +85,7 @@ export class PageCollector<Item extends Sortable<unknown>> {
   }
 
   /** Moves matches into the page. All those up to `frontier` must have been added, or all if it is undefined. */
-  advance(frontier: Mark | undefined): void {
+  advance(frontier: SortKey | undefined): void {
     const sorted = this.#pending.sort((a, b) => this.#order.compare(a.key, b.key));
     let passed = 0;
     for (const item of sorted) {

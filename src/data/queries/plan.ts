@@ -17,7 +17,7 @@ import {
   type Column,
 } from './conditions.ts';
 import type { Filter, Order, Query, Scalar } from './query.ts';
-import { sortFieldsOf, type Mark } from './sort-order.ts';
+import { sortFieldsOf, type SortKey } from './sort-order.ts';
 
 export type Source =
   | { readonly kind: 'keys'; readonly keys: readonly string[] }
@@ -170,12 +170,12 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
 
 /** Returns the combinations of values that the conditions allow in the leading fields, and how many fields they fix. */
 function prefixesOf(fields: readonly Field[], conjuncts: readonly Filter[]) {
-  let prefixes: readonly Mark[] = [[]];
+  let prefixes: readonly SortKey[] = [[]];
   let fixed = 0;
   for (const field of fields) {
     const values = choiceOf(field, conjuncts)?.values;
     if (!values || prefixes.length * values.length > maxScans) break;
-    const longer: Mark[] = [];
+    const longer: SortKey[] = [];
     for (const prefix of prefixes) for (const value of values) longer.push([...prefix, value]);
     prefixes = longer;
     fixed += 1;
@@ -187,7 +187,7 @@ function prefixesOf(fields: readonly Field[], conjuncts: readonly Filter[]) {
 function sortingOf(
   { sortFields }: Planning,
   columns: readonly Column[],
-  fixed: Mark,
+  fixed: SortKey,
 ): Pick<Scan, 'sortedBy' | 'isDescending'> {
   const sortedBy: Scan['sortedBy'][number][] = [];
   let next = fixed.length;

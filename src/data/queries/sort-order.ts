@@ -3,10 +3,10 @@ import { valueAt, type Row } from './matches.ts';
 import type { Order, Path, Scalar } from './query.ts';
 
 /**
- * A place in a sort order. A complete mark has a value for each sort field, and is the key of one record. A shorter one
- * lies at the near edge of the records that start with its values, so the empty mark precedes all records.
+ * A place in a sort order. A complete sort key has a value for each sort field, and belongs to one record. A shorter
+ * one lies at the near edge of the records that start with its values, so the empty one precedes all records.
  */
-export type Mark = readonly (Scalar | null)[];
+export type SortKey = readonly (Scalar | null)[];
 
 export const isId = (path: Path): boolean => path.length === 1 && path[0] === 'id';
 
@@ -28,9 +28,9 @@ export class SortOrder {
   }
 
   /** A list sorts by its lowest element, as in an index. */
-  keyOf(row: Row): Mark {
+  keyOf(row: Row): SortKey {
     return this.fields.map((field) => {
-      const value = valueAt(row, field.path) as Scalar | Mark | null;
+      const value = valueAt(row, field.path) as Scalar | SortKey | null;
       if (typeof value !== 'object' || value === null) return comparable(value, field);
       const items = value.map((item) => comparable(item, field));
       return items.sort((a, b) => compareValues(a, b, field))[0] ?? null;
@@ -43,16 +43,16 @@ export class SortOrder {
     return isReversed ? compareValues(b, a, field) : compareValues(a, b, field);
   }
 
-  compare(a: Mark, b: Mark): number {
+  compare(a: SortKey, b: SortKey): number {
     return this.#compareShared(a, b) || a.length - b.length;
   }
 
   /** Reports whether a record lies before the cursor that ends a page. */
-  isBeforeEnd(key: Mark, end: Mark): boolean {
+  isBeforeEnd(key: SortKey, end: SortKey): boolean {
     return (this.#compareShared(key, end) || end.length - key.length) < 0;
   }
 
-  #compareShared(a: Mark, b: Mark): number {
+  #compareShared(a: SortKey, b: SortKey): number {
     for (let at = 0; at < a.length && at < b.length; at++) {
       const order = this.compareField(at, a[at] ?? null, b[at] ?? null);
       if (order !== 0) return order;

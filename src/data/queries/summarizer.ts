@@ -13,7 +13,7 @@ import type {
   Summary,
   SummaryRequest,
 } from './query.ts';
-import type { Mark } from './sort-order.ts';
+import type { SortKey } from './sort-order.ts';
 
 /** The length of one list of groups. */
 export const maxGroups = 1_000;
@@ -30,8 +30,8 @@ export interface SummarizerLimits {
 }
 
 interface OpenGroup {
-  readonly folded: Mark;
-  key: Mark;
+  readonly folded: SortKey;
+  key: SortKey;
   readonly totals: Totals;
 }
 
@@ -90,7 +90,7 @@ export class Summarizer {
     return { ...this.#total.result(), groupLists };
   }
 
-  #startGroup(id: string, folded: Mark, key: Mark): OpenGroup {
+  #startGroup(id: string, folded: SortKey, key: SortKey): OpenGroup {
     const { aggregates } = this.#request;
     this.#checkGroups(this.#groups.size + 1);
     this.#limits.hold(groupBytes + 2 * id.length + accumulatorBytes * aggregates.length);
@@ -100,10 +100,10 @@ export class Summarizer {
   }
 
   /** A record is in the group of each distinct element of a list. An empty list counts as a missing value. */
-  #keysOf(row: Row): readonly Mark[] {
+  #keysOf(row: Row): readonly SortKey[] {
     const { groupBy } = this.#request;
     if (!groupBy) return [];
-    let keys: readonly Mark[] = [[]];
+    let keys: readonly SortKey[] = [[]];
     for (const [at, path] of groupBy.entries()) {
       const elements = [valueAt(row, path)].flat() as (Scalar | null)[];
       const spellings = elements.sort((a, b) => compareValues(b, a));
@@ -138,7 +138,7 @@ function sortGroups(groups: readonly OpenGroup[], { byCount, byKey }: GroupList)
 }
 
 /** Without `collations`, it orders the spellings of equal values. */
-function compareKeys(a: Mark, b: Mark, collations: readonly Collation[] = []): number {
+function compareKeys(a: SortKey, b: SortKey, collations: readonly Collation[] = []): number {
   return a.reduce<number>(
     (order, value, at) => order || compareValues(value, b[at] ?? null, collations[at]),
     0,
@@ -214,7 +214,7 @@ function createDecimalSum(operator: 'sum' | 'avg'): Accumulator {
 
 function createExtreme(operator: 'min' | 'max', collation: Collation): Accumulator {
   const sign = operator === 'min' ? -1 : 1;
-  let best: Mark | undefined;
+  let best: SortKey | undefined;
   return {
     add(value) {
       const key = [comparable(value, collation), value];

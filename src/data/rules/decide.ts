@@ -5,7 +5,7 @@ import type { Operation } from './rule.ts';
 import { Scope, type Requester, type Variables } from './scope.ts';
 
 /** UNDECIDED means that the result depends on a value or a lookup that is not known. It never grants access. */
-export type Verdict = 'ALLOW' | 'DENY' | 'UNDECIDED';
+export type RuleVerdict = 'ALLOW' | 'DENY' | 'UNDECIDED';
 
 /** One operation on one key. */
 export interface Access {
@@ -20,14 +20,14 @@ export interface Access {
 }
 
 export interface RuleResult {
-  readonly verdict: Verdict;
+  readonly verdict: RuleVerdict;
   readonly error?: string;
 }
 
 /** Allows the operation if, for every live version, some rule allows it. */
-export function decide(rules: RuleSet, requester: Requester, access: Access): Verdict {
+export function decide(rules: RuleSet, requester: Requester, access: Access): RuleVerdict {
   const scope = new Scope(requester);
-  let verdict: Verdict = 'ALLOW';
+  let verdict: RuleVerdict = 'ALLOW';
   for (const value of valuesOf(access)) {
     const forVersion = decideVersion(rules, scope, { access, value });
     if (forVersion === 'DENY') return 'DENY';
@@ -47,8 +47,8 @@ interface Version {
   readonly value: Variables['value'];
 }
 
-function decideVersion(rules: RuleSet, scope: Scope, version: Version): Verdict {
-  let verdict: Verdict = 'DENY';
+function decideVersion(rules: RuleSet, scope: Scope, version: Version): RuleVerdict {
+  let verdict: RuleVerdict = 'DENY';
   for (const rule of rules) {
     const result = applyRule(rule, scope, version)?.verdict;
     if (result === 'ALLOW') return 'ALLOW';

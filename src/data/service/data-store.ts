@@ -20,7 +20,13 @@ import { SessionManager } from './sessions/session-manager.ts';
 import { openQueryCursor, signContext, signQueryCursor } from './signing/signed-values.ts';
 import type { Signer } from './signing/signer.ts';
 import { toData, toStore } from './store-layer.ts';
-import type { Catalog, ConsistencyOptions, IndexAdministration, KeyRef, Store } from './store.ts';
+import type {
+  Administration,
+  ConsistencyOptions,
+  IndexAdministration,
+  KeyRef,
+  Store,
+} from './store.ts';
 import { Holds } from './transactions/holds.ts';
 import type { Intents } from './transactions/intents.ts';
 import { snapshot } from './transactions/snapshot.ts';
@@ -112,7 +118,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
   });
   const store: Store = toStore({
     ...data,
-    ...createCatalog(deps, health),
+    ...createAdministration(deps, health),
     joinSessions: ({ tenant }, tokens, options) =>
       sessions.join(tenant, tokens, timeouts.requestMs, options),
     contextOf: (entry) => signContext(signer, entry),
@@ -128,7 +134,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
   return Object.assign(store, { health, recentEntry: recent });
 }
 
-function createCatalog(deps: DataStoreDeps & FindDeps, health: HealthCheck): Catalog {
+function createAdministration(deps: DataStoreDeps & FindDeps, health: HealthCheck): Administration {
   const { directory, indexes, coordinator, timeouts } = deps;
   return {
     keyspace: ({ tenant }, name) =>

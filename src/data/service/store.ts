@@ -6,7 +6,7 @@ import type { Outcome, StoreError } from '../../base/errors.ts';
 import type { Edit } from '../../replication/merging/edit.ts';
 import type { RecordShape } from '../models/model.ts';
 import type { FieldError } from '../models/validation/field-errors.ts';
-import type { Verdict } from '../rules/decide.ts';
+import type { RuleVerdict } from '../rules/decide.ts';
 import type { Claims } from '../rules/rule.ts';
 import type { ClusterStatus } from '../metadata/cluster/cluster-status.ts';
 import type {
@@ -252,7 +252,7 @@ export interface WriteGuard {
   /** Returns whether the writer could replace a version with this value, and so resolve a conflict with it. */
   canReplace(value: string): boolean;
   /** Returns the verdict on changing or deleting any version that has the same `fields` as `before`. */
-  decideFixed(before: Entry, fields: readonly string[]): Verdict;
+  decideFixed(before: Entry, fields: readonly string[]): RuleVerdict;
   denial(): StoreError;
   /** Loads the inputs that the predicates lacked. Returns false if another attempt would be rejected too. */
   refresh(): Promise<boolean>;
@@ -454,7 +454,7 @@ export interface Data {
 }
 
 /** Manages and inspects keyspaces, indexes and replicas. */
-export interface Catalog extends IndexAdministration {
+export interface Administration extends IndexAdministration {
   readonly keyspace: (caller: Caller, name: string) => Promise<Keyspace | undefined>;
   /** With `mayBeStale`, a region that is cut off returns the keyspaces that it last knew instead of failing. */
   readonly keyspaces: (
@@ -503,7 +503,7 @@ export interface Tokens {
 }
 
 /** The interface of each layer: a plain object whose methods do not use `this`, so that a layer can spread another. */
-export interface StoreLayer extends Data, Catalog, Tokens {}
+export interface StoreLayer extends Data, Administration, Tokens {}
 
 /** One method for each kind of request. `store.get(caller, args, options)` sends a `get` to `store.read`. */
 export type Shorthands = {
@@ -520,7 +520,7 @@ export type Shorthands = {
  */
 export interface Store extends StoreLayer, Shorthands {}
 
-/** The part of `Catalog` that manages indexes. */
+/** The part of `Administration` that manages indexes. */
 export interface IndexAdministration {
   /** Starts the build, and waits briefly so that the index of a small keyspace is returned ready. */
   readonly createIndex: (

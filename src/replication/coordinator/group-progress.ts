@@ -1,6 +1,6 @@
 import { satisfiesGroups, type GroupQuorum } from './region-quorum.ts';
 import type { Attempt } from './attempt.ts';
-import type { Verdict } from '../placement/quorum.ts';
+import type { QuorumVerdict } from '../placement/quorum.ts';
 
 /** How far an attempt has got toward an acknowledgment. */
 export type Progress = 'uncalled' | 'pending' | 'acknowledged' | 'failed';
@@ -22,7 +22,7 @@ export class GroupProgress<T> {
     this.#progressOf = progressOf;
   }
 
-  get verdict(): Verdict {
+  get verdict(): QuorumVerdict {
     if (satisfiesGroups(this.#groups, this.#isIn('acknowledged'))) return 'met';
     const isPossible = this.#isIn('acknowledged', 'pending', 'uncalled');
     return satisfiesGroups(this.#groups, isPossible) ? 'pending' : 'unreachable';

@@ -4,11 +4,11 @@ import { createAttempt, recordError, recordReply, type Attempt } from './attempt
 import { hedgeLimits, type Hedge } from './hedging.ts';
 import type { Plan, Target } from './plan.ts';
 import { GroupProgress, type Progress } from './group-progress.ts';
-import { verdict, type Verdict } from '../placement/quorum.ts';
+import { verdict, type QuorumVerdict } from '../placement/quorum.ts';
 
 /** The state of a scatter call at the time its verdict was reached. */
 export interface Round<T> {
-  readonly verdict: Exclude<Verdict, 'pending'> | 'late';
+  readonly verdict: Exclude<QuorumVerdict, 'pending'> | 'late';
   readonly attempts: readonly Attempt<T>[];
   /** The attempts that were acknowledged. */
   readonly replies: readonly Attempt<T>[];
@@ -225,7 +225,7 @@ class Scatter<T> {
   }
 
   /** Applies the regional conditions to the verdict of the plain count. */
-  #groupVerdict(counted: Verdict): Verdict {
+  #groupVerdict(counted: QuorumVerdict): QuorumVerdict {
     if (this.#groups?.missing) this.#callMissing(this.#options.clock.monotonicMs());
     const regional = this.#groups?.verdict ?? 'met';
     return regional === 'met' ? counted : regional;

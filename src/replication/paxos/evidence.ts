@@ -26,7 +26,7 @@ export interface LogEvidence {
  * - `NEVER`: no known write depends on it.
  * - `missing`: undecided until the logs of `actors` and the versions of `ballots` are read.
  */
-export type Verdict =
+export type EvidenceVerdict =
   | { readonly kind: 'SUPERSEDED' | 'NEVER' }
   | {
       readonly kind: 'missing';
@@ -52,7 +52,7 @@ export function verdictOf(
   write: { readonly writeId: string; readonly sinceUs: number },
   { seen, line }: SettlementTrace,
   logs: readonly LogEvidence[],
-): Verdict {
+): EvidenceVerdict {
   const versions = logs.flatMap((log) => log.versions);
   const extended = extendLineage(line, versions, write.sinceUs);
   const belongsToWrite = ({ writeId, overtook = [], follows = [] }: LoggedVersion): boolean =>

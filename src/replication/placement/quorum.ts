@@ -9,10 +9,10 @@ export interface Tally {
   readonly faults: number;
 }
 
-export type Verdict = 'pending' | 'met' | 'unreachable';
+export type QuorumVerdict = 'pending' | 'met' | 'unreachable';
 
 /** Reports whether a round has its quorum, can still reach it, or never will. Modeled on etcd's `VoteResult`. */
-export function verdict({ sent, need, acks, faults }: Tally): Verdict {
+export function verdict({ sent, need, acks, faults }: Tally): QuorumVerdict {
   if (acks >= need) return 'met';
   return sent - faults < need ? 'unreachable' : 'pending';
 }

@@ -1,7 +1,7 @@
 import { intentOf, seenNothing, type Cell } from '../causality/cell.ts';
 import { isSameAttempt, type Intent, type TransactionAttempt } from '../causality/intent.ts';
 import { pastFor, type Draft, type Operation } from '../paxos/proposer.ts';
-import type { Verdict } from './record.ts';
+import type { TransactionVerdict } from './record.ts';
 import type { TransactionRules } from './rules.ts';
 
 /** The result of a transaction's operation on one key. `applied` is false if the key fails its check. */
@@ -61,7 +61,10 @@ function preparedWrite(
 }
 
 /** Applies or drops the attempt's intent. The result is false if the key no longer holds it. */
-export function finishIntent(attempt: TransactionAttempt, verdict: Verdict): Operation<boolean> {
+export function finishIntent(
+  attempt: TransactionAttempt,
+  verdict: TransactionVerdict,
+): Operation<boolean> {
   return {
     decide(state) {
       const intent = intentOf(state);

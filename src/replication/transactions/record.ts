@@ -1,6 +1,6 @@
 import type { TransactionAttempt } from '../causality/intent.ts';
 
-export type Verdict = 'committed' | 'aborted';
+export type TransactionVerdict = 'committed' | 'aborted';
 
 type AttemptId = Omit<TransactionAttempt, 'transaction'>;
 
@@ -41,7 +41,7 @@ export const idempotencyWindowMs = 15 * 60_000;
 export function verdictOf(
   record: TransactionRecord | undefined,
   { attemptUs, gateway }: AttemptId,
-): Verdict | undefined {
+): TransactionVerdict | undefined {
   if (!record || attemptUs > record.decidedUpToUs) return undefined;
   const isListed = record.committed.some(
     (other) => other.attemptUs === attemptUs && other.gateway === gateway,

@@ -7,7 +7,7 @@ import {
 import { namesIn } from '../../base/json/pointer.ts';
 import type { Type } from '../../data/rules/cel/static-type.ts';
 import { DateTime, isList, isMap, type Value } from '../../data/rules/cel/values.ts';
-import type { Verdict } from '../../data/rules/decide.ts';
+import type { RuleVerdict } from '../../data/rules/decide.ts';
 import { JsonInput } from '../../data/rules/json-input.ts';
 import type { FindArguments } from '../../data/service/indexes/index-api.ts';
 import { findIndex } from '../../data/service/indexes/index-lookup.ts';
@@ -48,7 +48,7 @@ export class QueryFields {
   }
 
   /** Returns the verdict on reading any version that matches the query. Call it inside `settle`. */
-  decide(): Verdict {
+  decide(): RuleVerdict {
     if (this.#fields.length === 0) return 'UNDECIDED';
     // `has` distinguishes a stored default from a missing member, so every combination must give the same verdict.
     let variants = [this.#fields];
@@ -58,7 +58,7 @@ export class QueryFields {
     return others.every((verdict) => verdict === first) ? first : 'UNDECIDED';
   }
 
-  #decideWith(stored: readonly QueryField[]): Verdict {
+  #decideWith(stored: readonly QueryField[]): RuleVerdict {
     const request = this.#request;
     const members = stored.map(({ name, value, isList }) => [name, isList ? [value] : value]);
     const namesOf = (ofLists: boolean): readonly string[] =>

@@ -2,7 +2,7 @@ import type { StoreError } from '../../base/errors.ts';
 import { recordTypeOf } from '../../data/models/record-type.ts';
 import type { Type } from '../../data/rules/cel/static-type.ts';
 import type { RuleSet } from '../../data/rules/compile.ts';
-import { decide, type Access, type Verdict } from '../../data/rules/decide.ts';
+import { decide, type Access, type RuleVerdict } from '../../data/rules/decide.ts';
 import { JsonInput } from '../../data/rules/json-input.ts';
 import type { Claims, Operation } from '../../data/rules/rule.ts';
 import type { LookupResult, Requester } from '../../data/rules/scope.ts';
@@ -123,7 +123,7 @@ export class UserRequest implements Requester {
   }
 
   /** Uses only the lookups that have been read. Call it inside `settle`. */
-  decide(access: Access): Verdict {
+  decide(access: Access): RuleVerdict {
     return decide(this.rules, this, access);
   }
 

@@ -30,7 +30,7 @@ interface StorageQuotaDeps {
   readonly sizes: StorageUsage;
 }
 
-type WriteResult = ResultOf<WriteRequest>;
+type ResultOfWrite = ResultOf<WriteRequest>;
 
 /** The writes of one request. */
 interface Batch<Item = PendingWrite> {
@@ -77,7 +77,7 @@ export class StorageQuota {
     await this.#checkCapacity(batch, { storedBytes }, { keys: 0, bytes: 1 });
   }
 
-  async #writeWithinQuota<T extends WriteResult>(
+  async #writeWithinQuota<T extends ResultOfWrite>(
     quota: Quota,
     batch: Batch,
     write: () => Promise<T>,
@@ -190,7 +190,7 @@ function checkGrowth(
 function unforeseenIndexBytes(
   keyspace: Keyspace,
   items: readonly SizedWrite[],
-  result: WriteResult,
+  result: ResultOfWrite,
 ): number {
   if (!policies[keyspace.conflicts].merges) return 0;
   const own = items.filter((item) => item.keyspace === keyspace.name);
@@ -202,7 +202,7 @@ function unforeseenIndexBytes(
   return actual - own.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
 }
 
-function entriesOf(result: WriteResult): readonly Entry[] {
+function entriesOf(result: ResultOfWrite): readonly Entry[] {
   if ('entry' in result) return [result.entry];
   if ('entries' in result) return result.entries;
   if (!('results' in result)) return [];

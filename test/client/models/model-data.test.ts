@@ -4,7 +4,7 @@ import { PendingEdits } from '../../../packages/client/src/models/data/edits.ts'
 import { findUnused } from '../../../packages/client/src/sync/eviction.ts';
 import { applyFirstPage } from '../../../packages/client/src/sync/pages.ts';
 import { SyncData } from '../../../packages/client/src/sync/sync-data.ts';
-import { Catalog } from '../../../packages/client/src/models/schema/catalog.ts';
+import { ModelCatalog } from '../../../packages/client/src/models/schema/catalog.ts';
 import { listSpecOf } from '../../../packages/client/src/models/schema/list-spec.ts';
 import { looksGenerated } from '../../../packages/client/src/models/writes/pending-mutation.ts';
 import { splitStorage } from '../../../packages/client/src/outbox/split-storage.ts';
@@ -16,7 +16,7 @@ const model = {
   indexes: [],
   relations: [],
 };
-const catalog = new Catalog({ version: 1, models: [model] });
+const catalog = new ModelCatalog({ version: 1, models: [model] });
 let data;
 let edits;
 

@@ -6,25 +6,25 @@ import type { User } from '../identity/identity.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import type { Transport } from '../sync/transport.ts';
-import { Catalog, membersOf, type CatalogData } from './schema/catalog.ts';
+import { ModelCatalog, membersOf, type CatalogData } from './schema/catalog.ts';
 
 export interface CatalogDeps {
   readonly transport: Transport;
   readonly user: User;
   readonly url: string;
   readonly storage: TokenStorage | undefined;
-  readonly onChange: (catalog: Catalog) => void;
+  readonly onChange: (catalog: ModelCatalog) => void;
 }
 
 const mainQuery = parse('query QuorateModels { models { version models } }');
 const appQuery = parse('query QuorateModels { models: _models { version models } }');
 
-export const noModels = new Catalog({ version: 0, models: [] });
+export const noModels = new ModelCatalog({ version: 0, models: [] });
 
 /** Learns the models of one user's tenant, and keeps a copy for pages that start offline. */
 export class CatalogSource {
   readonly #deps: CatalogDeps;
-  #catalog: Catalog | undefined;
+  #catalog: ModelCatalog | undefined;
   #isRestored = false;
   #isFetched = false;
   /** The highest version that a response has named. */
@@ -38,7 +38,7 @@ export class CatalogSource {
   }
 
   /** Undefined until a gateway or the storage has supplied it. */
-  get current(): Catalog | undefined {
+  get current(): ModelCatalog | undefined {
     return this.#catalog;
   }
 
@@ -70,7 +70,7 @@ export class CatalogSource {
   /** Takes a copy from a cache or from storage, unless it is older than the known one. */
   adopt(copy: CatalogData): void {
     const isOutdated = this.#catalog && (this.#isFetched || this.#catalog.version >= copy.version);
-    if (!isOutdated) this.#set(new Catalog(copy));
+    if (!isOutdated) this.#set(new ModelCatalog(copy));
   }
 
   isBehind(version: number): boolean {
@@ -91,7 +91,7 @@ export class CatalogSource {
     let catalog = noModels;
     try {
       const { models } = membersOf(await this.#request());
-      if (models) catalog = new Catalog(models as CatalogData);
+      if (models) catalog = new ModelCatalog(models as CatalogData);
     } catch (error) {
       const isRefusal = CombinedGraphQLErrors.is(error) && !isUnauthenticated(error);
       // An older gateway lacks the field, and one that requires trusted documents refuses the query.
@@ -128,7 +128,7 @@ export class CatalogSource {
     return `quorate-models ${url} ${this.#deps.user.name ?? ''}`;
   }
 
-  #set(catalog: Catalog): void {
+  #set(catalog: ModelCatalog): void {
     this.#catalog = catalog;
     this.#deps.onChange(catalog);
   }

@@ -22,7 +22,7 @@ import { selectedFields } from './documents/selections.ts';
 import type { Response } from './data/response-reader.ts';
 import { deferred } from './exchange.ts';
 import { mayBeTyped, Recovery } from './live/recovery.ts';
-import { membersOf, type Catalog } from './schema/catalog.ts';
+import { membersOf, type ModelCatalog } from './schema/catalog.ts';
 import { isTyped, just, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
 import { ModelWrites } from './writes/model-writes.ts';
@@ -225,7 +225,7 @@ export class ModelLink extends ApolloLink {
     else this.#writesOf(models);
   }
 
-  #onCatalog(catalog: Catalog, user: User): void {
+  #onCatalog(catalog: ModelCatalog, user: User): void {
     const { identity } = this.#deps;
     if (catalog.models.length === 0) return;
     const current = () => this.#models.get(identity.user);

@@ -22,7 +22,7 @@ import { RecordSelections } from './documents/record-selections.ts';
 import { selectedFields, type Request, type Selected } from './documents/selections.ts';
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
-import type { Catalog, Values } from './schema/catalog.ts';
+import type { ModelCatalog, Values } from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 
 export interface UserModelsDeps {
@@ -34,7 +34,7 @@ export interface UserModelsDeps {
   readonly storage: TokenStorage | undefined;
   readonly isLiveByDefault: boolean;
   readonly maxSubscriptions: number;
-  readonly onCatalog: (catalog: Catalog, user: User) => void;
+  readonly onCatalog: (catalog: ModelCatalog, user: User) => void;
   readonly onGatewayReached: () => void;
 }
 
@@ -65,7 +65,7 @@ export class UserModels implements PolicySource {
     this.user = user;
     this.api = apiOf(url);
     const transport = (this.transport = new Transport(client, user));
-    const onChange = (catalog: Catalog): void => this.#onCatalog(catalog);
+    const onChange = (catalog: ModelCatalog): void => this.#onCatalog(catalog);
     this.source = new CatalogSource({ transport, user, url, storage, onChange });
     this.author = new Author({ identity, user, url, storage });
     this.edits = new PendingEdits(
@@ -90,7 +90,7 @@ export class UserModels implements PolicySource {
     this.#writer = new CacheWriter(deps.cache, this.data, this.provisional, this.summaries);
   }
 
-  get catalog(): Catalog {
+  get catalog(): ModelCatalog {
     return this.source.current ?? noModels;
   }
 
@@ -239,7 +239,7 @@ export class UserModels implements PolicySource {
     this.clear();
   }
 
-  #onCatalog(catalog: Catalog): void {
+  #onCatalog(catalog: ModelCatalog): void {
     this.selections = new RecordSelections(catalog, this.selections);
     this.#deps.onCatalog(catalog, this.user);
     for (const record of this.data.records()) this.data.recordChanged(record);

@@ -52,7 +52,7 @@ import {
   type BackupSchema,
 } from './backup-schemas.ts';
 import { committedCells } from './committed-cell.ts';
-import { readCatalogAt, readLiveCatalog, type Catalog } from './backup-catalog.ts';
+import { readMetadataAt, readLiveMetadata, type BackupMetadata } from './backup-metadata.ts';
 import { fillTokens, scanCells, type KeyedCell } from './cell-scan.ts';
 import { MomentReader } from './moment-reader.ts';
 import {
@@ -266,17 +266,17 @@ export async function* backupRecords(
     };
     let contents =
       reader &&
-      (await selectContents(await readCatalogAt(reader.cut, assembled), assembled, selection));
-    if (!contents || !reader?.coversCatalog()) {
+      (await selectContents(await readMetadataAt(reader.cut, assembled), assembled, selection));
+    if (!contents || !reader?.coversMetadata()) {
       onUncovered('the list of keyspaces');
-      contents = await selectContents(await readLiveCatalog(deployment), assembled, selection);
+      contents = await selectContents(await readLiveMetadata(deployment), assembled, selection);
     }
     const { keyspaces, records } = contents;
     checkSelected(keyspaces);
     yield createHeader(startedAt, contentsOf(keyspaces, records, assembled.cluster));
     yield* records;
     let cells = 0;
-    // A keyspace of the live catalog may be newer than the cut.
+    // A keyspace of the live metadata may be newer than the cut.
     const options = { assembled, reader: uncovered ? undefined : reader, onCell, onUncovered };
     for (const keyspace of keyspaces) cells += yield* keyspaceRecords(keyspace, options);
     const ending = await describeState(opened, { uncovered, selection, keyspaces });
@@ -301,7 +301,7 @@ async function describeState(
   if (!(opened instanceof MomentReader)) return { moment: { reason: opened.reason } };
   if (uncovered) return { moment: { reason: `too few replicas had a snapshot of ${uncovered}` } };
   const { moment } = opened;
-  // A base lists the whole catalog, which a backup of one tenant must not reveal.
+  // A base lists all metadata, which a backup of one tenant must not reveal.
   const isBase = 'at' in moment && (selection.tenant ?? selection.keyspace) === undefined;
   const base = isBase ? await opened.base.finish(keyspaces) : undefined;
   return base ? { moment, base } : { moment };
@@ -309,21 +309,21 @@ async function describeState(
 
 /** Returns the selected keyspaces, and the records of their tenants, API keys and schemas. */
 async function selectContents(
-  catalog: Catalog,
+  metadata: BackupMetadata,
   assembled: AssembledStore,
   selection: Selection,
 ): Promise<{ keyspaces: readonly Keyspace[]; records: readonly BackupRecord[] }> {
-  const tenantRecords = new Map(catalog.tenants.map(({ key, record }) => [key, record]));
+  const tenantRecords = new Map(metadata.tenants.map(({ key, record }) => [key, record]));
   // A dropped tenant's keyspaces and API keys remain until the background cleanup deletes them.
   const isLive = (name: string, storedName: string): boolean => {
     const record = tenantRecords.get(name);
     return !record || (!record.isDropped && storedNameOf(name, record.generation) === storedName);
   };
-  const listed = catalog.keyspaces.filter(
+  const listed = metadata.keyspaces.filter(
     (keyspace) =>
       isSelected(selection, keyspace) && isLive(tenantNameOf(keyspace.tenant), keyspace.tenant),
   );
-  const schemas = await withSchemas(assembled, listed, catalog.publishedOf);
+  const schemas = await withSchemas(assembled, listed, metadata.publishedOf);
   const keyspaces = schemas.keyspaces.filter((keyspace) => isSelected(selection, keyspace));
   const tenantNames = new Set(keyspaces.map(({ tenant }) => tenantNameOf(tenant)));
   const isIncluded = (name: string): boolean =>
@@ -331,7 +331,7 @@ async function selectContents(
   const records: BackupRecord[] = [];
   for (const [name, record] of tenantRecords)
     if (isIncluded(name) && !record.isDropped) records.push({ tenant: { name, record } });
-  for (const { key: prefix, record } of catalog.apiKeys) {
+  for (const { key: prefix, record } of metadata.apiKeys) {
     const { tenant, generation } = record;
     if (isIncluded(tenant) && isLive(tenant, storedNameOf(tenant, generation)))
       records.push({ apiKey: { prefix, record } });

@@ -6,7 +6,7 @@ import type { Cut } from '../../../data/cuts/cut.ts';
 import { takeCut } from '../../../data/cuts/take-cut.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
 import { recordKeyspaceName } from '../../../data/service/transactions/transaction-records.ts';
-import { catalogKeyspaceNames, systemKeyspace } from './backup-catalog.ts';
+import { metadataKeyspaceNames, systemKeyspace } from './backup-metadata.ts';
 import {
   callTimeoutMs,
   dropFailedReplica,
@@ -45,7 +45,7 @@ export class MomentReader {
     // A snapshot cannot list rows without a token, and cannot give them one.
     const filled = new Set(cluster.replicas.filter(({ votes }) => votes));
     await fillTokens(filled, deps.clock);
-    const names = [...catalogKeyspaceNames, recordKeyspaceName];
+    const names = [...metadataKeyspaceNames, recordKeyspaceName];
     const keyspaces = names.map((name) => systemKeyspace(assembled, name));
     const result = await takeCut({ ...deps, cluster }, { keyspaces, attempts, maintenanceWaitMs });
     if (result.status === 'failed') return result;
@@ -62,8 +62,8 @@ export class MomentReader {
     return { at: new Date(this.cut.atMs).toISOString(), pausedMs: Math.ceil(this.cut.pausedMs) };
   }
 
-  coversCatalog(): boolean {
-    return catalogKeyspaceNames.every((name) =>
+  coversMetadata(): boolean {
+    return metadataKeyspaceNames.every((name) =>
       this.cut.covers(systemKeyspace(this.#assembled, name)),
     );
   }

@@ -3,7 +3,7 @@ import type { CliContext } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { formatEntry, flattenResult, isHumanOutput, keyLabel, printJson } from './entry-format.ts';
 import { readValue, parseValue } from './input-value.ts';
-import { KeyWriter, type WriteResult } from './key-writer.ts';
+import { KeyWriter, type WrittenKey } from './key-writer.ts';
 import { parseExpiry, setsExpiry } from './put.ts';
 
 export async function casCommand(
@@ -29,7 +29,7 @@ export async function casCommand(
   return result.applied ? exitCodes.ok : exitCodes.noMatch;
 }
 
-function formatResult(result: WriteResult, isDeletion: boolean, ctx: CliContext): string {
+function formatResult(result: WrittenKey, isDeletion: boolean, ctx: CliContext): string {
   if (result.applied) return `${isDeletion ? 'Deleted' : 'Wrote'} ${keyLabel(result.entry)}.\n`;
   return `Nothing was written: the condition did not hold. Current state:\n${formatEntry(result, ctx)}`;
 }

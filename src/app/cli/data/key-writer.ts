@@ -46,7 +46,7 @@ const noMajorityCodes = new Set(['QUORUM_UNAVAILABLE', 'READ_TIMEOUT']);
 type Mutation = keyof typeof resultFields;
 export type WriteArguments = Partial<Record<keyof typeof argumentTypes, unknown>>;
 
-export interface WriteResult extends KeyResult {
+export interface WrittenKey extends KeyResult {
   readonly writeId: string | null;
   /** False if an expectation failed or the gateway reported CONFLICT; `entry` is then the current state. */
   readonly applied?: boolean;
@@ -99,9 +99,9 @@ export class KeyWriter {
     mutation: Mutation,
     args: WriteArguments,
     isApplied?: (entry: EntryData) => boolean,
-  ): Promise<WriteResult> {
+  ): Promise<WrittenKey> {
     const idempotencyKey = this.#ctx.random.uuid();
-    const attempt = async (isUncertain: boolean): Promise<WriteResult> => {
+    const attempt = async (isUncertain: boolean): Promise<WrittenKey> => {
       try {
         return await this.#send(mutation, { ...args, idempotencyKey });
       } catch (error) {
@@ -134,7 +134,7 @@ export class KeyWriter {
     mutation: Mutation,
     args: WriteArguments,
     isApplied: (entry: EntryData) => boolean,
-  ): Promise<WriteResult> {
+  ): Promise<WrittenKey> {
     try {
       return await this.#send(mutation, args);
     } catch (error) {
@@ -146,7 +146,7 @@ export class KeyWriter {
   }
 
   /** Sends only the arguments that are set, so that older gateways accept the document. */
-  async #send(mutation: Mutation, args: WriteArguments): Promise<WriteResult> {
+  async #send(mutation: Mutation, args: WriteArguments): Promise<WrittenKey> {
     const { consistency, session } = this.client.commonVariables();
     const level = mutation === 'compareAndSet' ? {} : { consistency };
     const variables: WriteArguments = { ...this.#keyRef, ...level, session, ...args };
@@ -156,6 +156,6 @@ export class KeyWriter {
     const declared = used.map(([name, type]) => `$${name}: ${type}`).join(', ');
     const passed = used.map(([name]) => `${name}: $${name}`).join(', ');
     const query = `mutation (${declared}) { ${mutation}(${passed}) { ${resultFields[mutation]} ${keyResultFields} } }`;
-    return (await this.client.request<Record<Mutation, WriteResult>>(query, variables))[mutation];
+    return (await this.client.request<Record<Mutation, WrittenKey>>(query, variables))[mutation];
   }
 }

@@ -16,7 +16,7 @@ import {
   formatVersions,
 } from './entry-format.ts';
 import { readValue } from './input-value.ts';
-import { KeyWriter, type WriteResult, type WriteArguments } from './key-writer.ts';
+import { KeyWriter, type WrittenKey, type WriteArguments } from './key-writer.ts';
 import { hasStrictContext, fetchWriteSettings, type WriteSettings } from './write-settings.ts';
 
 /** The largest GraphQL Int. */
@@ -125,7 +125,7 @@ interface Replacement {
 async function replaceSeen(
   writer: KeyWriter,
   { keyspace, settings, value, context, before, args }: Replacement,
-): Promise<WriteResult> {
+): Promise<WrittenKey> {
   if (context !== undefined && settings.level === 'LINEARIZABLE') {
     // Only a strict MERGE keyspace can apply a write with a stale context without losing another write.
     const merges =
@@ -156,7 +156,7 @@ async function replaceSeen(
 }
 
 function reportWrite(
-  { applied, ...result }: WriteResult,
+  { applied, ...result }: WrittenKey,
   value: RawJson | undefined,
   { flags, ctx }: { readonly flags: Flags; readonly ctx: CliContext },
 ): number {

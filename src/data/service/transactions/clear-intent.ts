@@ -6,7 +6,11 @@ import { backoffMs } from '../../../base/runtime/backoff.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
 import { finishIntent } from '../../../replication/transactions/operations.ts';
 import { isOlder, patienceMs, type Contender } from '../../../replication/transactions/patience.ts';
-import { abort, verdictOf, type Verdict } from '../../../replication/transactions/record.ts';
+import {
+  abort,
+  verdictOf,
+  type TransactionVerdict,
+} from '../../../replication/transactions/record.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
 import { majorityPlanFor, readChosen } from './chosen-cell.ts';
 import type { LocalAttempt } from './local-attempt.ts';
@@ -41,7 +45,7 @@ export async function learnVerdict(
   { coordinator, records, localAttempts, rules }: TransactionDeps,
   intent: Omit<Intent, 'startedUs' | 'deadlineMs'>,
   { plan, abort: shouldAbort }: FinishOptions,
-): Promise<Verdict | undefined> {
+): Promise<TransactionVerdict | undefined> {
   const local = localAttempts.get(attemptName(intent));
   if (shouldAbort) local?.abort();
   if (local && local.state !== 'committing')
@@ -73,7 +77,7 @@ export async function waitForVerdict(
   deps: TransactionDeps,
   key: PlacedKey,
   blocked: BlockedWrite,
-): Promise<Verdict | undefined> {
+): Promise<TransactionVerdict | undefined> {
   const { clock, random, metrics } = deps.coordinator;
   const { intent, plan, attempt } = blocked;
   const abortAtMs = clock.monotonicMs() + patienceMs(blocked, intent, clock.nowMs());

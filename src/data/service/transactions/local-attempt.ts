@@ -1,16 +1,16 @@
-import type { Verdict } from '../../../replication/transactions/record.ts';
+import type { TransactionVerdict } from '../../../replication/transactions/record.ts';
 
 /**
  * An attempt that this gateway runs. Only this gateway can commit it, so until it proposes the commit, it can be read
  * past and aborted without its record.
  */
 export class LocalAttempt {
-  #state: 'preparing' | 'committing' | Verdict = 'preparing';
+  #state: 'preparing' | 'committing' | TransactionVerdict = 'preparing';
   readonly #aborted = Promise.withResolvers<undefined>();
   readonly #released = Promise.withResolvers<undefined>();
 
   /** Stays `committing` if the outcome of the commit is unknown. */
-  get state(): 'preparing' | 'committing' | Verdict {
+  get state(): 'preparing' | 'committing' | TransactionVerdict {
     return this.#state;
   }
 
@@ -37,7 +37,7 @@ export class LocalAttempt {
     return this.#state === 'committing';
   }
 
-  markDecided(verdict: Verdict): void {
+  markDecided(verdict: TransactionVerdict): void {
     this.#state = verdict;
   }
 

@@ -27,13 +27,13 @@ import {
 import { writeLww } from '../../../replication/coordinator/write/write-lww.ts';
 import {
   write as mintAndForward,
-  type WriteResult,
+  type ReplicatedWrite,
 } from '../../../replication/coordinator/write/write.ts';
 import { StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
 import { documentFingerprints } from '../../../replication/merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
-import type { Verdict } from '../../rules/decide.ts';
+import type { RuleVerdict } from '../../rules/decide.ts';
 import { toEntry, toEntryInTurn } from '../entry.ts';
 import { policies } from '../../metadata/policies.ts';
 import { notFoundError } from '../records/record-errors.ts';
@@ -165,7 +165,7 @@ async function authorize(
   const merging = entryOf(current);
   let before = merging instanceof Promise ? await merging : merging;
   let isFromQuorum = current === majorityCell || isOnAnyQuorum(key, plan);
-  const decide = (): Verdict | 'UNSEEN' => {
+  const decide = (): RuleVerdict | 'UNSEEN' => {
     if (record?.action === 'create') return guard.canWrite(before, change.value) ? 'ALLOW' : 'DENY';
     if (before.live.length === 0 || !guard.canRead(before)) return 'UNSEEN';
     return guard.decideFixed(before, keyspace.fixedFields ?? []);
@@ -461,7 +461,7 @@ async function writeDocument(
     /** The state that was read before the write, if any; the minting replica may lack it. */
     readonly current: Cell | undefined;
   },
-): Promise<WriteResult> {
+): Promise<ReplicatedWrite> {
   const { key, plan, replaced, current } = request;
   const rebasing = withPauses(deps.clock, () => rebaseOn(request.change, replaced));
   let change = rebasing instanceof Promise ? await rebasing : rebasing;

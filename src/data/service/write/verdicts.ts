@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Verdict } from '../../../replication/coordinator/unknown-outcome/lww-verdict.ts';
+import type { LwwVerdict } from '../../../replication/coordinator/unknown-outcome/lww-verdict.ts';
 import {
   jsonDecoder,
   type RecordKind,
@@ -33,8 +33,8 @@ export const verdictRecords: RecordKind<VerdictRecord> = {
 /** Proposes a verdict and returns the first one that any gateway proposed for this write. Throws consensus errors. */
 export async function firstVerdict(
   records: Records<VerdictRecord>,
-  { write, verdict, deadlineMs }: { write: string; verdict: Verdict; deadlineMs: number },
-): Promise<Verdict> {
+  { write, verdict, deadlineMs }: { write: string; verdict: LwwVerdict; deadlineMs: number },
+): Promise<LwwVerdict> {
   const agreed = await records.change(write, (first) => first ?? { verdict }, deadlineMs);
   return agreed?.verdict ?? verdict;
 }

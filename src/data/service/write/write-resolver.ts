@@ -19,7 +19,7 @@ import {
   type UncertainWrite,
   type Resolution,
 } from '../../../replication/coordinator/unknown-outcome/resolve.ts';
-import type { Verdict } from '../../../replication/coordinator/unknown-outcome/lww-verdict.ts';
+import type { LwwVerdict } from '../../../replication/coordinator/unknown-outcome/lww-verdict.ts';
 import { resolveLww } from '../../../replication/coordinator/unknown-outcome/resolve-lww.ts';
 import { badInput, errorTable, StoreError } from '../../../base/errors.ts';
 import { checkKey } from '../../metadata/keyspaces/key-checks.ts';
@@ -110,7 +110,7 @@ export class WriteResolver {
     if (needsAll) return resolveWithAllReplicas(coordinator, key, { plan, name });
     if (mintsDots) return resolveOrFence(coordinator, key, { plan, uncertain: name });
     const write = hash('sha256', `${refName(key.ref)}/${name.writeId}`);
-    const agree = (verdict: Verdict) =>
+    const agree = (verdict: LwwVerdict) =>
       firstVerdict(this.#verdicts, { write, verdict, deadlineMs: plan.deadlineMs });
     return resolveLww(coordinator, key, { plan, name, agree });
   }

@@ -17,7 +17,7 @@ const missingLogs =
   'too few change logs can be read. Call resolveWrite again when more replicas are reachable';
 
 /** The outcome of a write that is not the key's current value. */
-export type Verdict = 'SUPERSEDED' | 'NEVER';
+export type LwwVerdict = 'SUPERSEDED' | 'NEVER';
 
 interface FenceRequest {
   readonly plan: Plan;
@@ -30,7 +30,7 @@ export async function fenceAndCountLogs(
   deps: Deps,
   key: PlacedKey,
   { plan, name, fencedCell }: FenceRequest,
-): Promise<Verdict> {
+): Promise<LwwVerdict> {
   const { writeId, sinceUs } = name;
   // After a topology change the key may have moved, so its current replicas' logs are not enough.
   const targets = key.epoch > 1 ? name.witnesses : key.targets;
@@ -65,7 +65,7 @@ export async function fenceEveryRegion(
   deps: Deps,
   key: PlacedKey,
   { plan, name, fencedCell }: FenceRequest,
-): Promise<Verdict | undefined> {
+): Promise<LwwVerdict | undefined> {
   const { writeId, sinceUs } = name;
   const { id, fingerprint } = parseRetryableId(writeId);
   const regional = inEveryRegion(key, plan);

@@ -10,7 +10,7 @@ import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
 import { outranks, withFence, withFenceLifted, withVerdict } from './lww-fence.ts';
-import { fenceAndCountLogs, fenceEveryRegion, type Verdict } from './lww-verdict.ts';
+import { fenceAndCountLogs, fenceEveryRegion, type LwwVerdict } from './lww-verdict.ts';
 import { read } from '../read/read.ts';
 import { replicateCell } from '../read/read-covering.ts';
 import {
@@ -29,7 +29,7 @@ interface LwwResolveRequest {
   readonly plan: Plan;
   readonly name: WriteName & UncertainWrite;
   /** Proposes a verdict, and returns the first one that any gateway proposed. */
-  readonly agree: (found: Verdict) => Promise<Verdict>;
+  readonly agree: (found: LwwVerdict) => Promise<LwwVerdict>;
 }
 
 /**

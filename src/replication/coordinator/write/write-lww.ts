@@ -23,7 +23,7 @@ import { withStaleCause, withKeyPlacement } from '../topology-retry.ts';
 import { traced } from '../traced.ts';
 import { withIdempotencyRecord, versionOf, type Change } from './change.ts';
 import { finalizerOf } from './final-ranks.ts';
-import { checkNotDisputed, type WriteRequest, type WriteResult } from './write.ts';
+import { checkNotDisputed, type WriteRequest, type ReplicatedWrite } from './write.ts';
 import { shortageOf, writeReceipt } from './write-receipt.ts';
 
 interface LwwRequest extends WriteRequest {
@@ -31,7 +31,7 @@ interface LwwRequest extends WriteRequest {
   readonly expected?: Cell | undefined;
 }
 
-type LwwWriteResult = WriteResult & {
+type LwwWriteResult = ReplicatedWrite & {
   /** The cell that beat this write, or `true` if the winner is unknown. */
   readonly superseded: boolean | Cell;
 };

@@ -19,7 +19,7 @@ import { traced } from '../traced.ts';
 import { withStaleCause, withKeyPlacement } from '../topology-retry.ts';
 import { shortageOf, writeReceipt } from './write-receipt.ts';
 
-export interface WriteResult {
+export interface ReplicatedWrite {
   /** The cell on the minting replica right after the write. */
   readonly cell: Cell;
   readonly receipt: Receipt;
@@ -44,7 +44,7 @@ const minForwardMs = 2_000;
  *
  * Rejects with WRITE_UNCERTAIN, or with QUORUM_UNAVAILABLE, OVERLOADED or TOO_MANY_SIBLINGS if nothing was written.
  */
-export function write(deps: Deps, key: PlacedKey, request: WriteRequest): Promise<WriteResult> {
+export function write(deps: Deps, key: PlacedKey, request: WriteRequest): Promise<ReplicatedWrite> {
   return traced(deps, { name: 'write', plan: request.plan }, () =>
     mintAndForward(deps, key, request),
   );
@@ -54,7 +54,7 @@ async function mintAndForward(
   deps: Deps,
   key: PlacedKey,
   request: WriteRequest,
-): Promise<WriteResult> {
+): Promise<ReplicatedWrite> {
   const { plan, change } = request;
   const { placed, minted, attempts } = await withKeyPlacement(
     deps,
@@ -81,7 +81,7 @@ async function forward(
     readonly minted: Minted;
     readonly attempts: readonly Attempt<unknown>[];
   },
-): Promise<WriteResult> {
+): Promise<ReplicatedWrite> {
   const { plan, change, minted, attempts } = request;
   const mintAttempt = attempts.find(({ status }) => status === 'OK');
   const mintedAt = mintAttempt?.target;

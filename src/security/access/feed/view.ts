@@ -3,7 +3,7 @@ import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { evictedError, type FeedMemory, type Holding } from '../../../data/feed/feed-memory.ts';
 import { VisibleKeys } from '../../../data/feed/live/visible-keys.ts';
-import type { Verdict } from '../../../data/rules/decide.ts';
+import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { hasSameEffect } from '../../../data/rules/lookup-effects.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
@@ -289,7 +289,7 @@ export class View {
     return idOf(planView(this.request, this.#watched)) === this.id;
   }
 
-  #decideByKey(key: string): Verdict | Promise<Verdict> {
+  #decideByKey(key: string): RuleVerdict | Promise<RuleVerdict> {
     return this.#settle(() => this.request.decide({ operation: 'READ', key }));
   }
 

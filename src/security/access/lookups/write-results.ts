@@ -7,14 +7,14 @@ import { lookupId, lookupResultOf } from './lookup-reader.ts';
 import type { Entry } from '../../../data/service/store.ts';
 
 /** The state in which a write leaves its key. Both members are absent until its transaction evaluates it. */
-export interface WriteResult {
+export interface StateAfterWrite {
   result?: LookupResult;
   /** Resolves once `result` is set. */
   ready?: Promise<void>;
 }
 
 /** Finds a key by its `lookupId`. Returns undefined unless an earlier write of the transaction has that key. */
-export type EarlierWrites = (id: string) => WriteResult | undefined;
+export type EarlierWrites = (id: string) => StateAfterWrite | undefined;
 
 interface WrittenKey {
   readonly keyspace: Keyspace;
@@ -28,7 +28,7 @@ export class WriteResults {
   readonly #clock: Clock;
   readonly #keys: readonly WrittenKey[];
   readonly #positions: ReadonlyMap<string, number>;
-  readonly #results: WriteResult[] = [];
+  readonly #results: StateAfterWrite[] = [];
 
   constructor(clock: Clock, keys: readonly WrittenKey[]) {
     this.#clock = clock;
@@ -53,7 +53,7 @@ export class WriteResults {
     const settle = (entry: Entry | undefined): void => {
       pending.result = entry ? lookupResultOf(entry) : failed;
     };
-    const pending: WriteResult = {
+    const pending: StateAfterWrite = {
       ready: after.then((cell) => {
         const entry =
           cell &&

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import { isProtected } from '../../../data/models/protected-fields.ts';
-import type { Verdict } from '../../../data/rules/decide.ts';
+import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
 import { policies } from '../../../data/metadata/policies.ts';
@@ -95,7 +95,7 @@ function denialOf(request: UserRequest, write: IntendedWrite): Error {
 }
 
 /** Decides a write without knowing whether the key exists or what it holds. */
-function decideUnread(request: UserRequest, write: IntendedWrite): Verdict {
+function decideUnread(request: UserRequest, write: IntendedWrite): RuleVerdict {
   const { key, value } = write;
   if (value === null) return request.decide({ operation: 'DELETE', key });
   const { keyspace } = request;
@@ -105,7 +105,7 @@ function decideUnread(request: UserRequest, write: IntendedWrite): Verdict {
     !policies[keyspace.conflicts].merges &&
     !hasProtectedModel(keyspace, write);
   const newValue = isKnown ? new JsonInput(value) : undefined;
-  const withExpiry = (verdict: Verdict, setsExpiry: boolean): Verdict =>
+  const withExpiry = (verdict: RuleVerdict, setsExpiry: boolean): RuleVerdict =>
     verdict === 'ALLOW' && setsExpiry ? request.decide({ operation: 'DELETE', key }) : verdict;
   const create = withExpiry(
     request.decide({ operation: 'CREATE', key, newValue }),

@@ -1,4 +1,4 @@
-import type { Verdict } from '../../../data/rules/decide.ts';
+import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
 import { joinTokens } from '../../../data/service/join-tokens.ts';
 import { policies } from '../../../data/metadata/policies.ts';
@@ -121,13 +121,16 @@ function readableKeys(request: UserRequest) {
 }
 
 /** Returns the verdict on the query's matches, unless the keys alone decide the whole keyspace. */
-function planQuery(request: UserRequest, fields: QueryFields): Verdict | 'NO_KEY' | 'EVERY_KEY' {
+function planQuery(
+  request: UserRequest,
+  fields: QueryFields,
+): RuleVerdict | 'NO_KEY' | 'EVERY_KEY' {
   const candidates = readableKeys(request);
   if (candidates.length === 0) return 'NO_KEY';
   return allowsEveryKey(candidates) ? 'EVERY_KEY' : fields.decide();
 }
 
-function firstBatchSize(request: UserRequest, verdict: Verdict, limit: number): number {
+function firstBatchSize(request: UserRequest, verdict: RuleVerdict, limit: number): number {
   // The store still validates the request, and gives its receipt.
   if (verdict === 'DENY') return 1;
   // Without siblings, this is the page that an API key reads, so they share it in the cache.
@@ -139,8 +142,8 @@ function firstBatchSize(request: UserRequest, verdict: Verdict, limit: number): 
 
 function decideRest(
   request: UserRequest,
-  { verdict, fields, batch }: { verdict: Verdict; fields: QueryFields; batch: ScannedBatch },
-): Verdict {
+  { verdict, fields, batch }: { verdict: RuleVerdict; fields: QueryFields; batch: ScannedBatch },
+): RuleVerdict {
   const [entry] = batch.entries;
   if (!entry || !fields.isSameIndex(entry)) return 'UNDECIDED';
   return verdict === 'ALLOW' && hasSiblings(request) ? 'UNDECIDED' : verdict;

@@ -1,5 +1,5 @@
 import type { RuleSet } from '../../../data/rules/compile.ts';
-import type { Verdict } from '../../../data/rules/decide.ts';
+import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
 import { checkCount } from '../../../data/service/request/validation.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
@@ -61,7 +61,7 @@ export function checkKeys(
   request: UserRequest,
   keys: readonly string[],
 ): boolean | Promise<boolean> {
-  const conclude = (verdicts: readonly Verdict[]): boolean => {
+  const conclude = (verdicts: readonly RuleVerdict[]): boolean => {
     const key = keys[verdicts.indexOf('DENY')];
     if (key !== undefined) throw request.denial({ action: 'read', key });
     return !verdicts.includes('UNDECIDED');
@@ -78,7 +78,7 @@ export function allowsKeys(request: UserRequest, keys: readonly string[]): boole
   return decideKeys(request, keys).every((verdict) => verdict === 'ALLOW');
 }
 
-function decideKeys(request: UserRequest, keys: readonly string[]): readonly Verdict[] {
+function decideKeys(request: UserRequest, keys: readonly string[]): readonly RuleVerdict[] {
   const distinct = treatsKeysAlike(request.rules) ? keys.slice(0, 1) : keys;
   return distinct.map((key) => request.decide({ operation: 'READ', key }));
 }

@@ -1,4 +1,4 @@
-import type { Verdict } from '../../../data/rules/decide.ts';
+import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import type { PageArguments } from '../../../data/service/indexes/index-api.ts';
 import { shownBytesOf } from '../../../data/service/records/shown-size.ts';
 import type { Entry, RangeResult } from '../../../data/service/store.ts';
@@ -22,7 +22,7 @@ export interface PageScan {
   readonly limit: number;
   readonly isVisible: (entry: Entry) => boolean;
   /** Returns the verdict on the batch and all later rows, if it is known without checking them. */
-  readonly decideRest?: (batch: ScannedBatch) => Verdict;
+  readonly decideRest?: (batch: ScannedBatch) => RuleVerdict;
   /** Called after each batch has been checked, with the number of rows so far. Returns undefined to continue. */
   readonly findStop: (batch: ScannedBatch, scanned: number) => Stop | undefined;
 }

@@ -9,7 +9,7 @@ import {
   membersOf,
   modelType,
   recordKey,
-  type Catalog,
+  type ModelCatalog,
   type Model,
   type Values,
 } from '../schema/catalog.ts';
@@ -22,7 +22,7 @@ type ReadOptions = Parameters<NonNullable<FieldPolicy['read']>>[1];
 
 /** The signed-in user's models. Apollo reads the cache before it watches a query, so drafts are resolved here. */
 export interface PolicySource {
-  readonly catalog: Catalog;
+  readonly catalog: ModelCatalog;
   /** Returns the connection of an unread list if it belongs to a record whose creation is queued. */
   draftList(spec: ListSpec): unknown;
   /** Returns whether to show an unread record as null, because a record whose creation is queued refers to it. */
@@ -35,7 +35,7 @@ export interface PolicySource {
  */
 export function addModelPolicies(
   cache: InMemoryCache,
-  { models }: Catalog,
+  { models }: ModelCatalog,
   current: () => PolicySource | undefined,
 ): void {
   for (const model of models) {

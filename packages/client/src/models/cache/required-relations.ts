@@ -4,9 +4,9 @@
  */
 import type { Cache, InMemoryCache } from '@apollo/client';
 import { selectedFields, type Selected } from '../documents/selections.ts';
-import { membersOf, type Catalog } from '../schema/catalog.ts';
+import { membersOf, type ModelCatalog } from '../schema/catalog.ts';
 
-export function enforceRequiredRelations(cache: InMemoryCache, current: () => Catalog): void {
+export function enforceRequiredRelations(cache: InMemoryCache, current: () => ModelCatalog): void {
   // Apollo compares results by identity, and returns the same object until one changes.
   const results = new WeakMap<object, unknown>();
   const enforce = <Result>({ query, variables }: Cache.ReadOptions, result: Result): Result => {
@@ -34,7 +34,11 @@ const isRequired = (relation: object | undefined): boolean =>
   membersOf(relation)['isRequired'] === true;
 
 /** Returns the same object if nothing inside it changes. */
-function withoutOrphans(catalog: Catalog, value: unknown, fields: readonly Selected[]): unknown {
+function withoutOrphans(
+  catalog: ModelCatalog,
+  value: unknown,
+  fields: readonly Selected[],
+): unknown {
   if (fields.length === 0 || typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
     const items = value.map((item) => withoutOrphans(catalog, item, fields));

@@ -6,7 +6,7 @@ import {
   membersOf,
   modelType,
   recordKey,
-  type Catalog,
+  type ModelCatalog,
   type Field,
   type FieldType,
   type Model,
@@ -35,14 +35,14 @@ type View = Values | null | undefined;
 
 /** Holds the edits of one user's queued mutations, and applies them to the engine's records. */
 export class PendingEdits implements ValueType<Values> {
-  readonly #catalog: () => Catalog;
+  readonly #catalog: () => ModelCatalog;
   readonly #data: () => SyncData<Values>;
   readonly #author: () => unknown;
   /** The time that a record's `@createdAt` showed before a gateway confirmed it. */
   readonly #draftTimes = new WeakMap<RecordState<Values>, string | undefined>();
   #byRecord = new Map<string, RecordEdit[]>();
 
-  constructor(catalog: () => Catalog, data: () => SyncData<Values>, author: () => unknown) {
+  constructor(catalog: () => ModelCatalog, data: () => SyncData<Values>, author: () => unknown) {
     this.#catalog = catalog;
     this.#data = data;
     this.#author = author;

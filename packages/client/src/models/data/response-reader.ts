@@ -4,7 +4,7 @@ import { named, project, valueOf, type Selected } from '../documents/selections.
 import {
   besideRecord,
   membersOf,
-  type Catalog,
+  type ModelCatalog,
   type Model,
   type Values,
 } from '../schema/catalog.ts';
@@ -27,7 +27,7 @@ export interface Response {
 
 export interface ReaderDeps {
   readonly data: SyncData<Values>;
-  readonly catalog: Catalog;
+  readonly catalog: ModelCatalog;
   readonly summaries: Summaries;
   readonly kind: Evidence['kind'];
   readonly startedAt: number;

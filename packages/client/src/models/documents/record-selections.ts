@@ -13,7 +13,7 @@ import {
   besideRecord,
   modelType,
   namedTypeOf,
-  type Catalog,
+  type ModelCatalog,
   type Field,
   type Model,
   type RootField,
@@ -46,13 +46,13 @@ const optionalMeta = ['context', 'updatedAt', 'expiresAt', 'conflicts'];
  * some fields of a newer revision would have to mix revisions, and could not place the record in other lists.
  */
 export class RecordSelections {
-  readonly #catalog: Catalog;
+  readonly #catalog: ModelCatalog;
   /** The fields of `_meta` that the application has used. They cost more than stored fields, so they start unselected. */
   readonly #meta: Map<string, Set<string>>;
   #extended = new WeakMap<DocumentNode, DocumentNode>();
 
   /** `previous` is the instance for the schema before a push, whose queries are still watched. */
-  constructor(catalog: Catalog, previous?: RecordSelections) {
+  constructor(catalog: ModelCatalog, previous?: RecordSelections) {
     this.#meta = previous ? previous.#meta : new Map<string, Set<string>>();
     this.#catalog = catalog;
   }

@@ -7,7 +7,7 @@ import type { PendingEdits } from '../data/edits.ts';
 import { summaryFields } from '../data/summaries.ts';
 import { findRoundedLiteral } from '../documents/rounded-literals.ts';
 import { lacksOperand, named, type Selected } from '../documents/selections.ts';
-import type { Catalog, Model, Values } from '../schema/catalog.ts';
+import type { ModelCatalog, Model, Values } from '../schema/catalog.ts';
 import {
   relatedListOf,
   rootListOf,
@@ -20,7 +20,7 @@ import {
 export interface DemandDeps {
   readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
-  readonly catalog: Catalog;
+  readonly catalog: ModelCatalog;
   /** The records that a query shows as null until they are read. */
   readonly provisional: Set<RecordState<Values>>;
 }
@@ -37,7 +37,7 @@ export class ModelDemand implements Demand<Values> {
   /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
   readonly levels = new Map<ModelList | string, Set<unknown>>();
   readonly #data: SyncData<Values>;
-  readonly #catalog: Catalog;
+  readonly #catalog: ModelCatalog;
   readonly #edits: PendingEdits;
   readonly #provisional: Set<RecordState<Values>>;
 

@@ -28,7 +28,7 @@ import {
   generatedName,
   membersOf,
   modelType,
-  type Catalog,
+  type ModelCatalog,
   type Model,
   type Values,
 } from '../schema/catalog.ts';
@@ -39,7 +39,7 @@ import { shareFeeds } from './shared-feeds.ts';
 export interface ModelHost {
   readonly data: SyncData<Values>;
   readonly transport: Transport;
-  readonly catalog: Catalog;
+  readonly catalog: ModelCatalog;
   readonly source: CatalogSource;
   readonly selections: RecordSelections;
   readonly summaries: Summaries;

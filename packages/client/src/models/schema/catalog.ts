@@ -85,7 +85,7 @@ export interface CatalogData {
 }
 
 /** One version of a tenant's models. */
-export class Catalog implements CatalogData {
+export class ModelCatalog implements CatalogData {
   readonly version: number;
   readonly models: readonly Model[];
   readonly #byName: ReadonlyMap<string, Model>;

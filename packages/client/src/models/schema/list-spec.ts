@@ -8,7 +8,7 @@ import {
   membersOf,
   nameBeside,
   namedTypeOf,
-  type Catalog,
+  type ModelCatalog,
   type Model,
   type ModelIndex,
   type Relation,
@@ -130,7 +130,7 @@ function queryArgument(index: ModelIndex | undefined, args: Values, name: QueryA
 
 /** Returns the list that a `@hasMany` field of the record `id` stands for. */
 export function relatedListOf(
-  catalog: Catalog,
+  catalog: ModelCatalog,
   relation: Extract<Relation, { kind: 'hasMany' }>,
   id: unknown,
   args: Values,

@@ -2,7 +2,7 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { parse, print } from 'graphql';
 import type { RecordEdit } from '../data/edits.ts';
-import { membersOf, type Catalog, type Values } from '../schema/catalog.ts';
+import { membersOf, type ModelCatalog, type Values } from '../schema/catalog.ts';
 import {
   Bindings,
   inputOf,
@@ -33,7 +33,7 @@ export function updatesOf(creation: Update, later: readonly PendingMutation[]): 
  * update stays queued, and is sent as usual.
  */
 export function amendCreation(
-  catalog: Catalog,
+  catalog: ModelCatalog,
   creation: Update,
   update: Update,
   error: unknown,

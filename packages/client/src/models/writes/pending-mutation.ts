@@ -25,7 +25,7 @@ import {
   type Request,
   type Selected,
 } from '../documents/selections.ts';
-import { membersOf, type Catalog, type Values, type WriteKind } from '../schema/catalog.ts';
+import { membersOf, type ModelCatalog, type Values, type WriteKind } from '../schema/catalog.ts';
 
 /**
  * A typed mutation that no gateway has confirmed yet. It is stored as JSON, so its property names are part of the
@@ -69,7 +69,7 @@ export function writtenFields(request: Request): Selected[] {
 }
 
 /** Returns whether a mutation has only generated fields. No other field is safe to repeat. */
-export function isQueueable(catalog: Catalog, request: Request): boolean {
+export function isQueueable(catalog: ModelCatalog, request: Request): boolean {
   const fields = writtenFields(request);
   return fields.length > 0 && fields.every(({ name }) => catalog.root('mutation', name));
 }

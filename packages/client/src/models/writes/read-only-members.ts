@@ -6,7 +6,7 @@ import { selectedFields, type Request } from '../documents/selections.ts';
 import {
   membersOf,
   namedTypeOf,
-  type Catalog,
+  type ModelCatalog,
   type Field,
   type Model,
   type Relation,
@@ -15,7 +15,7 @@ import {
 import { specOf } from '../schema/list-spec.ts';
 
 interface Known {
-  readonly catalog: Catalog;
+  readonly catalog: ModelCatalog;
   readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
 }
@@ -126,7 +126,7 @@ function showsChildren(
 }
 
 /** Returns the variables without `__typename` in records and embedded objects. A JSON field keeps its own. */
-export function withoutTypenames(catalog: Catalog, request: Request): Values {
+export function withoutTypenames(catalog: ModelCatalog, request: Request): Values {
   const variables = { ...request.variables };
   const walk = (model: Model, fields: readonly Field[] | undefined, node?: ValueNode): void => {
     if (!fields) return;

@@ -4,7 +4,7 @@ import { parse, print, type FieldNode } from 'graphql';
 import { parseExact } from '../../exact-json.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import { argumentsOf } from '../documents/selections.ts';
-import { membersOf, type Catalog, type Values } from '../schema/catalog.ts';
+import { membersOf, type ModelCatalog, type Values } from '../schema/catalog.ts';
 import { generatedId } from './generated-id.ts';
 import {
   Bindings,
@@ -31,7 +31,7 @@ export interface Fitted {
  * Makes each creation whose ID the client chose send it as its model requires: as `expectedId` with `@generated`, and
  * otherwise as `input.id`. A push can change that while the creation waits. Returns undefined if the request fits.
  */
-export function fitIds(catalog: Catalog, user: string, update: Update): Fitted | undefined {
+export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fitted | undefined {
   if (!update.edits.some(({ kind }) => kind === 'create')) return undefined;
   const { variables, edits } = update;
   const query = parse(update.text, { noLocation: true });

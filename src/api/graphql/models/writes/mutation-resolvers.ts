@@ -4,7 +4,7 @@ import type { ConsistencyOptions } from '../../../../data/service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import type { RootField } from '../root-field.ts';
-import { toPayload, type WriteResult } from './payload.ts';
+import { toPayload, type RecordResult } from './payload.ts';
 import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
 import { newRecordId } from './record-id.ts';
 import { isTransaction } from './transaction-directive.ts';
@@ -36,7 +36,7 @@ function writeRecord(
   mutation: TypedMutation,
   args: MutationArguments,
   { options, context }: { options: ConsistencyOptions; context: RequestContext },
-): Promise<WriteResult> {
+): Promise<RecordResult> {
   const { store, principal } = context;
   const idempotencyKey = orUndefined(args.idempotencyKey);
   const generateId = (input: string, expectedId: string | undefined) =>

@@ -6,12 +6,12 @@ import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { FieldResolvers } from '../reads/record-fields.ts';
 import { toRecord } from '../../../query-runner/record.ts';
 
-export interface WriteResult extends EntryResult {
+export interface RecordResult extends EntryResult {
   readonly writeId: string | undefined;
 }
 
 /** Returns the source object of a `TaskPayload`. */
-export function toPayload(model: Model, result: WriteResult, options: ConsistencyOptions): object {
+export function toPayload(model: Model, result: RecordResult, options: ConsistencyOptions): object {
   const { entry, receipt, session } = result;
   return {
     id: entry.key,

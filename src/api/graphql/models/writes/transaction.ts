@@ -5,7 +5,7 @@ import { selectedFields } from '../../documents/selected-fields.ts';
 import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { linearizable, orUndefined } from '../../resolvers/arguments.ts';
-import type { WriteResult } from './payload.ts';
+import type { RecordResult } from './payload.ts';
 import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
 import { newRecordId } from './record-id.ts';
 import { transactionIdempotencyKey, untypedFieldError } from './transaction-directive.ts';
@@ -26,13 +26,13 @@ interface Step {
 }
 
 /** The results of each operation's transaction, by alias. */
-const transactions = new WeakMap<RequestContext, Promise<ReadonlyMap<string, WriteResult>>>();
+const transactions = new WeakMap<RequestContext, Promise<ReadonlyMap<string, RecordResult>>>();
 
 /**
  * Returns one field's part of its operation's transaction. Fields run one after another, so the first one runs the
  * transaction for all of them. Payloads are non-null, so its error ends the operation.
  */
-export async function transactionResult(request: TransactionRequest): Promise<WriteResult> {
+export async function transactionResult(request: TransactionRequest): Promise<RecordResult> {
   const { context, info } = request;
   const running = transactions.get(context) ?? runTransaction(request);
   transactions.set(context, running);
@@ -43,7 +43,7 @@ export async function transactionResult(request: TransactionRequest): Promise<Wr
 
 async function runTransaction(
   request: TransactionRequest,
-): Promise<ReadonlyMap<string, WriteResult>> {
+): Promise<ReadonlyMap<string, RecordResult>> {
   const { context, info, options } = request;
   const idempotencyKey = transactionIdempotencyKey(info);
   const steps = planSteps(request, idempotencyKey);

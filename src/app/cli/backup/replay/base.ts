@@ -11,7 +11,7 @@ import {
   headRecords,
 } from '../../../../data/schemas/pushes/schema-records.ts';
 import { unfinishedKey } from '../../../../data/schemas/pushes/unfinished-pushes.ts';
-import { catalogKeyspaceNames, systemKeyspace } from '../backup-catalog.ts';
+import { metadataKeyspaceNames, systemKeyspace } from '../backup-metadata.ts';
 import { readCells, scanCells } from '../cell-scan.ts';
 import type { BackupRecord } from '../records.ts';
 
@@ -26,7 +26,7 @@ const baseSchema = z.object({
   position: clusterPositionSchema,
   /** The storage name of each keyspace of the backup, in file order. */
   storageNames: z.array(z.string()),
-  /** The catalog, the keys with an intent and the records of their transactions, as the replicas stored them. */
+  /** The metadata, the keys with an intent and the records of their transactions, as the replicas stored them. */
   cells: z.array(rawCellSchema),
 });
 
@@ -69,16 +69,16 @@ export class BaseCollector {
   async finish(keyspaces: readonly Keyspace[]): Promise<Base | undefined> {
     const cut = this.#cut;
     if (cut.cluster.topology.move) return undefined;
-    const catalog = catalogKeyspaceNames.map((name) => systemKeyspace(this.#assembled, name));
-    for (const keyspace of catalog)
-      if (keyspace.name !== bodyRecords.name) await this.#keepCatalog(keyspace);
-    if (this.#chars > maxChars || !catalog.every((keyspace) => cut.covers(keyspace)))
+    const system = metadataKeyspaceNames.map((name) => systemKeyspace(this.#assembled, name));
+    for (const keyspace of system)
+      if (keyspace.name !== bodyRecords.name) await this.#keepMetadata(keyspace);
+    if (this.#chars > maxChars || !system.every((keyspace) => cut.covers(keyspace)))
       return undefined;
     const storageNames = keyspaces.map(({ storageName }) => storageName);
     return { position: positionOf(cut), storageNames, cells: this.#cells };
   }
 
-  async #keepCatalog(keyspace: Keyspace): Promise<void> {
+  async #keepMetadata(keyspace: Keyspace): Promise<void> {
     const view = this.#cut.cluster.repairView(keyspace);
     for await (const { key, cell } of scanCells(view, this.#sources)) {
       this.keep(keyspace, key, cell);

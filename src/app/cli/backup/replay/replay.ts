@@ -12,7 +12,7 @@ import { Cut, type CutPart } from '../../../../data/cuts/cut.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
 import type { Mark } from '../../../../data/cuts/mark-log.ts';
 import { recordKeyspaceName } from '../../../../data/service/transactions/transaction-records.ts';
-import { catalogKeyspaceNames, readCatalogAt, systemKeyspace } from '../backup-catalog.ts';
+import { metadataKeyspaceNames, readMetadataAt, systemKeyspace } from '../backup-metadata.ts';
 import type { BackupSource } from '../backup-source.ts';
 import type { BackupRecord } from '../records.ts';
 import { readBase, type Base } from './base.ts';
@@ -52,8 +52,8 @@ export async function replay(
     sources,
   });
   const records = systemKeyspace(assembled, recordKeyspaceName);
-  const system = [records, ...catalogKeyspaceNames.map((name) => systemKeyspace(assembled, name))];
-  // An attempt that loses a replica restarts without it, because the other replicas may show another catalog.
+  const system = [records, ...metadataKeyspaceNames.map((name) => systemKeyspace(assembled, name))];
+  // An attempt that loses a replica restarts without it, because the other replicas may show other metadata.
   for (;;) {
     const mark = reach.markFor(atMs);
     const state = new ReplayedState({ base, mark, cluster, reach });
@@ -61,7 +61,7 @@ export async function replay(
       if (await state.load(system)) {
         const baseAgeMs = assembled.deps.clock.nowMs() - base.position.atMs;
         await state.loadEarlier(records, baseAgeMs + lookbackMs);
-        const { keyspaces } = await readCatalogAt(state.cut, assembled);
+        const { keyspaces } = await readMetadataAt(state.cut, assembled);
         if (await state.load(keyspaces.filter(isWanted), file.records()))
           return { cut: state.cut, mark };
       }

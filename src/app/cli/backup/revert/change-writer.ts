@@ -14,7 +14,7 @@ import { isNoop, toRow } from './decide.ts';
 import type { Change } from './plan.ts';
 import type { Target, Targets } from './targets.ts';
 
-export type WriteResult =
+export type ChangeOutcome =
   | { readonly status: 'written' | 'changed' }
   | ({ readonly status: 'duplicate' } & Duplicate)
   /** The keyspace does not accept this value. Other keys can still be written. */
@@ -23,9 +23,9 @@ export type WriteResult =
   | { readonly status: 'failed'; readonly error: Error; readonly isUncertain: boolean };
 
 export interface Writer {
-  write(change: Change): Promise<WriteResult>;
+  write(change: Change): Promise<ChangeOutcome>;
   /** Writes changes of one keyspace in a transaction, which lets them exchange unique values. */
-  writeTogether(changes: readonly [Change, ...Change[]]): Promise<WriteResult>;
+  writeTogether(changes: readonly [Change, ...Change[]]): Promise<ChangeOutcome>;
 }
 
 /** `compareAndSet` deletes a key if its value is null. */
@@ -46,7 +46,7 @@ export class ChangeWriter implements Writer {
     this.#ctx = ctx;
   }
 
-  async write(change: Change): Promise<WriteResult> {
+  async write(change: Change): Promise<ChangeOutcome> {
     const target = await this.#targets.get(change.keyspace);
     const [oldest = deletion, ...siblings] = change.versions;
     const first = this.#toWrite(change, oldest);
@@ -68,7 +68,7 @@ export class ChangeWriter implements Writer {
     return result;
   }
 
-  async writeTogether(changes: readonly [Change, ...Change[]]): Promise<WriteResult> {
+  async writeTogether(changes: readonly [Change, ...Change[]]): Promise<ChangeOutcome> {
     const { client, keyspace } = await this.#targets.get(changes[0].keyspace);
     const toWrite = (change: Change): Write =>
       this.#toWrite(change, change.versions[0] ?? deletion);
@@ -131,7 +131,7 @@ export class ChangeWriter implements Writer {
   }
 
   /** Repeats an idempotent attempt until it has an outcome, for up to a minute. */
-  async #settle(attempt: () => Promise<Outcome>): Promise<WriteResult> {
+  async #settle(attempt: () => Promise<Outcome>): Promise<ChangeOutcome> {
     const { clock } = this.#ctx;
     const deadlineMs = clock.monotonicMs() + retryTimeoutMs;
     for (let isUncertain = false; ;) {

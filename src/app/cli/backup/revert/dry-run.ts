@@ -1,6 +1,6 @@
 import { namesIn } from '../../../../base/json/pointer.ts';
 import { elementTexts, memberTexts } from '../../../../base/json/source.ts';
-import type { Writer, WriteResult } from './change-writer.ts';
+import type { Writer, ChangeOutcome } from './change-writer.ts';
 import type { Change } from './plan.ts';
 import { idOf, type Targets } from './targets.ts';
 
@@ -14,11 +14,11 @@ export class DryRun implements Writer {
     this.#targets = targets;
   }
 
-  write(change: Change): Promise<WriteResult> {
+  write(change: Change): Promise<ChangeOutcome> {
     return this.writeTogether([change]);
   }
 
-  async writeTogether(changes: readonly [Change, ...Change[]]): Promise<WriteResult> {
+  async writeTogether(changes: readonly [Change, ...Change[]]): Promise<ChangeOutcome> {
     const target = await this.#targets.get(changes[0].keyspace);
     const { keyspace, uniqueIndexes } = target;
     const ids = changes.map(idOf);

@@ -1,7 +1,7 @@
 import { forEachLimited } from '../../../../base/runtime/limiter.ts';
 import { transactionLimits } from '../../../../data/service/transactions/transaction-api.ts';
 import type { Duplicate } from '../../transfer/import/send-writes.ts';
-import type { Writer, WriteResult } from './change-writer.ts';
+import type { Writer, ChangeOutcome } from './change-writer.ts';
 import { isNoop } from './decide.ts';
 import type { Change, Plan } from './plan.ts';
 import type { RevertReport } from './report.ts';
@@ -94,10 +94,10 @@ export class Schedule {
   }
 
   async #writeBatch(batch: readonly Change[]): Promise<void> {
-    const results: [Change, WriteResult][] = [];
+    const results: [Change, ChangeOutcome][] = [];
     await forEachLimited(batch, maxConcurrentWrites, async (change) => {
       if (this.#isStopped()) return;
-      const result = await this.#attempt(change).catch((error: unknown): WriteResult => ({
+      const result = await this.#attempt(change).catch((error: unknown): ChangeOutcome => ({
         status: 'failed',
         error: error as Error,
         isUncertain: false,
@@ -112,7 +112,7 @@ export class Schedule {
   }
 
   /** Returns undefined if the change must wait. */
-  async #attempt(change: Change): Promise<WriteResult | undefined> {
+  async #attempt(change: Change): Promise<ChangeOutcome | undefined> {
     const { targets, writer, isDryRun, seesAllModels } = this.#options;
     if (change.action === 'deleted') {
       if (!seesAllModels && (await targets.get(change.keyspace)).shape)
@@ -138,7 +138,7 @@ export class Schedule {
     this.#waits.set(position, { ...duplicate, kind: 'duplicate', on });
   }
 
-  #finish(change: Change, result: WriteResult): void {
+  #finish(change: Change, result: ChangeOutcome): void {
     const { report } = this.#options;
     const { position, keyspace, action } = change;
     this.#isFinished[position] = 1;

@@ -26,18 +26,18 @@ type Listed<R> = readonly { readonly key: string; readonly record: R }[];
 type Kind<R extends object> = Pick<RecordKind<R>, 'name' | 'decode'>;
 
 /** The system records that a backup contains. */
-export interface Catalog {
+export interface BackupMetadata {
   readonly tenants: Listed<TenantRecord>;
   readonly apiKeys: Listed<ApiKeyRecord>;
   readonly keyspaces: readonly Keyspace[];
   readonly publishedOf: (tenant: string) => Promise<PublishedSchema>;
 }
 
-export async function readLiveCatalog(deployment: {
+export async function readLiveMetadata(deployment: {
   readonly assembled: AssembledStore;
   readonly tenants: Records<TenantRecord>;
   readonly apiKeys: Records<ApiKeyRecord>;
-}): Promise<Catalog> {
+}): Promise<BackupMetadata> {
   const { assembled } = deployment;
   return {
     tenants: await deployment.tenants.list(''),
@@ -49,8 +49,8 @@ export async function readLiveCatalog(deployment: {
 
 const keyspaceRecords = { name: 'keyspaces', decode: decodeKeyspaceRecord };
 
-/** The names of the system keyspaces that `readCatalogAt` reads. */
-export const catalogKeyspaceNames = [
+/** The names of the system keyspaces that `readMetadataAt` reads. */
+export const metadataKeyspaceNames = [
   tenantRecords,
   apiKeyRecords,
   keyspaceRecords,
@@ -67,8 +67,8 @@ export function systemKeyspace(
   return keyspace;
 }
 
-/** The results are valid only if the cut still covers `catalogKeyspaceNames` after they have been read. */
-export async function readCatalogAt(cut: Cut, assembled: AssembledStore): Promise<Catalog> {
+/** The results are valid only if the cut still covers `metadataKeyspaceNames` after they have been read. */
+export async function readMetadataAt(cut: Cut, assembled: AssembledStore): Promise<BackupMetadata> {
   const sources = { replicas: cut.snapshots, clock: assembled.deps.clock };
   const read = async <R extends object>(kind: Kind<R>, keys?: string[]): Promise<Listed<R>> => {
     const view = cut.cluster.repairView(systemKeyspace(assembled, kind.name));

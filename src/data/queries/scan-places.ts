@@ -1,11 +1,11 @@
 import { indexLimits } from '../../replication/indexing/definition.ts';
 import { varies, type Scan } from './plan.ts';
 import type { Scalar } from './query.ts';
-import type { Mark, SortOrder } from './sort-order.ts';
+import type { SortKey, SortOrder } from './sort-order.ts';
 
 /** A place in a scan's source: values of the fields that vary in it, and the ID if they are complete. */
 export interface Place {
-  readonly values: Mark;
+  readonly values: SortKey;
   readonly key?: string;
 }
 
@@ -16,12 +16,12 @@ export interface Place {
 export function placeOf(
   { sortedBy }: Scan,
   order: SortOrder,
-  mark: Mark,
+  sortKey: SortKey,
   side: 1 | -1,
 ): Place | 'all' | 'none' {
   const values: (Scalar | null)[] = [];
-  for (const [at, fixed] of sortedBy.slice(0, mark.length).entries()) {
-    const value = mark[at] ?? null;
+  for (const [at, fixed] of sortedBy.slice(0, sortKey.length).entries()) {
+    const value = sortKey[at] ?? null;
     if (at === order.fields.length - 1) return { values, key: String(value) };
     if (fixed === varies) {
       values.push(value);
@@ -36,21 +36,21 @@ export function placeOf(
 }
 
 /**
- * Returns the mark up to which a scan has delivered every record, once it has delivered the one with this key. An index
- * sorts by the start of a long value only, so the mark is then cut to a part that it does sort by.
+ * Returns the sort key up to which a scan has delivered every record, once it has delivered the one with this key. An
+ * index sorts by the start of a long value only, so the sort key is then cut to a part that it does sort by.
  */
 export function frontierOf(
   { source, sortedBy }: Scan,
   order: SortOrder,
-  key: Mark,
+  key: SortKey,
   isReverse: boolean,
-): Mark {
-  const mark = key.slice(0, sortedBy.length);
-  if (source.kind !== 'index') return mark;
+): SortKey {
+  const sortKey = key.slice(0, sortedBy.length);
+  if (source.kind !== 'index') return sortKey;
   let left: number = indexLimits.termBytes;
   // Folding can triple a value.
   for (const text of source.conditions.equal ?? []) left -= 3 * termBytesOf(text);
-  for (const [at, value] of mark.entries()) {
+  for (const [at, value] of sortKey.entries()) {
     if (sortedBy[at] !== varies || at === key.length - 1) continue;
     const bytes = termBytesOf(JSON.stringify(value));
     if (bytes > left) {
@@ -59,11 +59,11 @@ export function frontierOf(
       // The first digits of a number are no bound for it.
       const isText = typeof value === 'string' && !order.fields[at]?.isDecimal;
       const start = isText && points > 0 ? [startOf(value, points, isReverse)] : [];
-      return [...mark.slice(0, at), ...start];
+      return [...sortKey.slice(0, at), ...start];
     }
     left -= bytes;
   }
-  return mark;
+  return sortKey;
 }
 
 /** An upper bound. A large number is longer in a term than in JSON, by its exponent and tags. */
