@@ -1,5 +1,5 @@
 import process from 'node:process';
-import { throughYogaFiles } from './jest.suites.js';
+import { throughYogaFiles } from './test/support/jest/suites.js';
 
 const hasSlowTests = ['slow', 'full'].includes(process.env.QUORATE_TEST_SUITE);
 
@@ -19,8 +19,8 @@ const project = {
   },
   moduleNameMapper: { '^fast-check$': '<rootDir>/test/support/jest/seeded-fast-check.ts' },
   setupFilesAfterEnv: ['<rootDir>/test/support/jest/seed-randomness.ts'],
-  testRunner: '<rootDir>/jest.runner.js',
-  testEnvironment: '<rootDir>/jest.environment.js',
+  testRunner: '<rootDir>/test/support/jest/runner.js',
+  testEnvironment: '<rootDir>/test/support/jest/environment.js',
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/.quorate/'],
 };
 
@@ -44,5 +44,5 @@ export default {
   workerGracefulExitTimeout: 10_000,
   // The shared Postgres servers take a few seconds to stop after the last test.
   openHandlesTimeout: 10_000,
-  testSequencer: '<rootDir>/jest.sequencer.js',
+  testSequencer: '<rootDir>/test/support/jest/sequencer.js',
 };

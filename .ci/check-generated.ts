@@ -1,7 +1,7 @@
 /** Fails when a generated file differs from what its generator would write. Writes nothing. */
 import { readFileSync } from 'node:fs';
 import { generate } from '@graphql-codegen/cli';
-import config from '../codegen.ts';
+import config from '../scripts/codegen.ts';
 import { type GeneratedFile, renderReferencePages } from '../scripts/docs/pages.ts';
 
 const types = (await generate({ ...config, silent: true }, false)) as readonly GeneratedFile[];

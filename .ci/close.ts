@@ -1,6 +1,7 @@
 /**
- * Prints the summary of a CI run: `close.ts STEPS_FAILED [REPORT JEST_EXIT_CODE]...`, with one pair for each Jest run.
- * The last line is "N passed, N failed". Exits with 1 when anything failed or no test passed.
+ * Prints the summary of a CI run: `close.ts STEP_TIMES STEPS_FAILED [REPORT JEST_EXIT_CODE]...`, with one pair for
+ * each Jest run. The time of each test file comes first, and the last line is "N passed, N failed".
+ * Exits with 1 when anything failed or no test passed.
  */
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
@@ -15,7 +16,14 @@ interface TestReport {
 interface FileReport {
   readonly name: string;
   readonly status: string;
+  readonly startTime: number;
+  readonly endTime: number;
   readonly assertionResults: readonly TestReport[];
+}
+
+interface Run {
+  readonly files: readonly FileReport[] | undefined;
+  readonly exitCode: string | undefined;
 }
 
 interface Outcome {
@@ -50,22 +58,31 @@ function outcomesOfFile(file: FileReport): readonly Outcome[] {
 }
 
 /** A run without a report, or one that fails although all its tests passed, counts as one failure. */
-function outcomesOfRun(path: string, exitCode: string | undefined): readonly Outcome[] {
-  const outcomes = readReport(path)?.flatMap(outcomesOfFile);
+function outcomesOfRun({ files, exitCode }: Run): readonly Outcome[] {
+  const outcomes = files?.flatMap(outcomesOfFile);
   if (!outcomes) return [failure('Jest wrote no report')];
   if (exitCode === '0' || outcomes.some(hasFailed)) return outcomes;
   return [...outcomes, failure(`Jest exited with code ${exitCode ?? 'unknown'}`)];
 }
 
-const [, , stepsFailed = '0', ...runs] = process.argv;
-const outcomes = runs.flatMap((path, index) =>
-  index % 2 === 0 ? outcomesOfRun(path, runs[index + 1]) : [],
+function printFileTimes(files: readonly FileReport[]): void {
+  const times = files.map(({ name, startTime, endTime }) => ({ name, ms: endTime - startTime }));
+  for (const { name, ms } of times.toSorted((a, b) => b.ms - a.ms))
+    console.log(`${(ms / 1_000).toFixed(1).padStart(7)} s  ${relative(process.cwd(), name)}`);
+}
+
+const [, , stepTimes = '', stepsFailed = '0', ...pairs] = process.argv;
+const runs = pairs.flatMap((path, index) =>
+  index % 2 === 0 ? [{ files: readReport(path), exitCode: pairs[index + 1] }] : [],
 );
+const outcomes = runs.flatMap(outcomesOfRun);
 const failures = outcomes.filter(hasFailed);
 const skipped = outcomes.filter(({ status }) => status !== 'passed' && status !== 'failed');
 const passed = outcomes.length - failures.length - skipped.length;
 const failed = failures.length + Number(stepsFailed);
 
+printFileTimes(runs.flatMap(({ files }) => files ?? []));
+console.log(`\n== summary\n${stepTimes}`);
 for (const { title } of skipped) console.log(`skipped: ${title}`);
 for (const { title, message } of failures) {
   console.log(`failed: ${title}`);

@@ -19,10 +19,38 @@ function report(name: string, files: Readonly<Record<string, readonly string[]>>
   return path;
 }
 
+const stepTimes = '9 s  total';
+const run = (...args: readonly string[]) =>
+  spawnSync(process.execPath, ['.ci/close.ts', stepTimes, ...args], { encoding: 'utf8' });
+
+/** Returns the lines that follow the times. */
 function close(...args: readonly string[]): { lines: string[]; code: number | null } {
-  const { stdout, status } = spawnSync(process.execPath, ['.ci/close.ts', ...args]);
-  return { lines: stdout.toString().trimEnd().split('\n'), code: status };
+  const { stdout, status } = run(...args);
+  return { lines: stdout.split(stepTimes)[1]!.trim().split('\n'), code: status };
 }
+
+test('lists the files of all runs, longest first, before the summary', () => {
+  const runs = Object.entries({ a: 900, b: 12_340, c: 2_000 }).flatMap(([name, ms]) => {
+    const file = {
+      name,
+      startTime: 50,
+      endTime: 50 + ms,
+      assertionResults: [{ status: 'passed' }],
+    };
+    writeFileSync(join(folder, name), JSON.stringify({ testResults: [file] }));
+    return [join(folder, name), '0'];
+  });
+  expect(run('0', ...runs).stdout.split('\n')).toEqual([
+    '   12.3 s  b',
+    '    2.0 s  c',
+    '    0.9 s  a',
+    '',
+    '== summary',
+    stepTimes,
+    '3 passed, 0 failed',
+    '',
+  ]);
+});
 
 test('counts the tests of all runs, and a file that did not load as one failure', () => {
   const fast = report('fast', { a: ['passed', 'failed', 'pending'], b: [] });

@@ -1,8 +1,8 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import SuiteSequencer from '../../jest.sequencer.js';
-import { longFiles, slowFiles, staticFiles, throughYogaFiles } from '../../jest.suites.js';
+import SuiteSequencer from '../support/jest/sequencer.js';
+import { longestFiles, throughYogaFiles } from '../support/jest/suites.js';
 
 const all = globSync('test/**/*.test.ts').map((path) => resolve(path));
 const original = process.env['QUORATE_TEST_SUITE'] ?? '';
@@ -32,7 +32,7 @@ test('an unknown suite is rejected', () => {
 });
 
 test('every listed file exists', () => {
-  const listed = [...slowFiles, ...staticFiles, ...longFiles, ...throughYogaFiles];
+  const listed = [...longestFiles, ...throughYogaFiles];
   expect(listed.filter((name) => !existsSync(`test/${name}.test.ts`))).toEqual([]);
 });
 

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import ts from 'typescript';
-import { parse } from './tidy/source.ts';
+import { parse } from './source.ts';
 
 /**
  * Finds broken imports. CI neither runs nor type-checks the benchmarks, so renames in `src` could break them unnoticed.

@@ -7,14 +7,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire, enableCompileCache, flushCompileCache, registerHooks } from 'node:module';
 import process from 'node:process';
 import { URL, pathToFileURL } from 'node:url';
-import { compileCache } from './test/support/jest/compile-cache.js';
-import { sharedServerUrls } from './test/support/jest/shared-servers.js';
+import { compileCache } from './compile-cache.js';
+import { sharedServerUrls } from './shared-servers.js';
 
 const require = createRequire(import.meta.url);
 const runCircus = require('jest-circus/runner').default;
 const { ModuleMocker } = require('jest-mock');
 
-const testFolder = new URL('test/', import.meta.url).href;
+const testFolder = new URL('../../', import.meta.url).href;
 const seededFastCheck = `${testFolder}support/jest/seeded-fast-check.ts`;
 const isTestModule = (url) => url.startsWith(testFolder) && url.endsWith('.ts');
 let fileNumber = 0;

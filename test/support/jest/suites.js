@@ -1,30 +1,12 @@
-/** The longest slow files. They start first, in this order, so that no worker runs one alone at the end. */
-export const slowFiles = [
+/** These start first, so that no worker runs one alone at the end. `.ci/run` prints each file's time. */
+export const longestFiles = [
   'integration/package-install.slow',
-  'integration/init.slow',
-  'integration/dev-command.slow',
-  'integration/shutdown.slow',
-  'integration/console.slow',
-  'integration/console-writes.slow',
   'simulation/controls.slow',
+  'docs/examples.slow',
+  'gateway/isolation.slow',
   'simulation/long-runs.slow',
-  'client/browser.slow',
-  'integration/serve-follows.slow',
-  'integration/soak-short.slow',
+  'simulation/simulation',
 ];
-
-/** Files that only read the source and the manual. They run in `npm run check`. */
-export const staticFiles = [
-  'tidy',
-  'bench-imports',
-  'console/import-cycles',
-  'docs/deploy',
-  'docs/documents',
-  'docs/reference',
-];
-
-/** The longest files of `npm test`. They start first, in this order. */
-export const longFiles = ['simulation/simulation'];
 
 /** Files that the slow suite runs a second time with a plugin, so that every request goes through Yoga's hooks. */
 export const throughYogaFiles = [

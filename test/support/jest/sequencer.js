@@ -1,15 +1,16 @@
 import process from 'node:process';
-import { longFiles, slowFiles, staticFiles } from './jest.suites.js';
+import { longestFiles } from './suites.js';
 
 /** @typedef {{ readonly path: string, readonly context?: { config: { globals: object } } }} Test */
 
-const isFile = (path, name) => path.endsWith(`/test/${name}.test.ts`);
 const isSlow = (path) => path.endsWith('.slow.test.ts');
+/** The other tests in test/tidy and test/docs only read the source and the manual. */
+const isStatic = (path) => /\/test\/(tidy|docs)[/.]/.test(path) && !isSlow(path);
 
 const suites = {
   fast: (test) => !suites.slow(test) && !suites.static(test),
   slow: ({ path, context }) => isSlow(path) || context?.config.globals.isThroughYoga === true,
-  static: ({ path }) => staticFiles.some((name) => isFile(path, name)),
+  static: ({ path }) => isStatic(path),
   full: () => true,
 };
 
@@ -46,9 +47,9 @@ export default class SuiteSequencer {
 }
 
 function rank(path) {
-  const listed = [...slowFiles, ...longFiles];
-  const index = listed.findIndex((name) => isFile(path, name));
+  const index = longestFiles.findIndex((name) => path.endsWith(`/test/${name}.test.ts`));
   if (index >= 0) return index;
-  if (isSlow(path)) return slowFiles.length - 0.5;
-  return listed.length + (path.includes('/test/integration/') ? 0 : 1);
+  return (
+    longestFiles.length + (isSlow(path) ? 0 : 2) + (path.includes('/test/integration/') ? 0 : 1)
+  );
 }

@@ -1,6 +1,6 @@
 import { runInContext } from 'node:vm';
 import { TestEnvironment } from 'jest-environment-node';
-import { sharedServerUrls } from './test/support/jest/shared-servers.js';
+import { sharedServerUrls } from './shared-servers.js';
 
 const builtIns =
   'Array BigInt Boolean Error JSON Map Math Number Object Promise Set String Symbol WeakMap'.split(

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
-import { violations } from '../tidy/rules.ts';
+import { violations } from './rules.ts';
 
 const root = new URL('../../', import.meta.url);
 
