@@ -1,32 +1,43 @@
 import type { Control } from './controls/controls.ts';
-import { runScenario, type RunResult } from './run.ts';
+import { runScenario, type RunOptions, type RunResult } from './run.ts';
 import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 
-/** Result of running one control. */
-export interface CaughtControl {
-  readonly control: Control;
-  /** Number of seeds tried, or undefined if the control was not caught. */
-  readonly seeds: number | undefined;
-  /** The first violation reported. */
-  readonly sentence: string;
+/**
+ * The number of seeds that a search tries. A control that is caught on one seed in ten escapes it less than once in a
+ * billion searches. A rarer control needs a script.
+ */
+export const searchedSeeds = 200;
+
+/** A seed on which the broken product fails its checker, and the intact product passes it. */
+export interface Catch {
+  readonly seed: number;
+  readonly violation: string;
 }
 
-/** Runs a control on successive seeds until a checker catches it or its seed limit is reached. */
+/**
+ * Searches from `firstSeed` for a seed that catches the control. A script must catch it on the first. Throws if there is
+ * none, or if the intact product fails there too: only the pair shows that the checker found the planted defect.
+ */
 export async function catchControl(
   control: Control,
   firstSeed: number,
-  onRun: () => void = () => undefined,
-): Promise<CaughtControl> {
-  const scenario = scenarioNamed(control.scenario);
-  for (let run = 0; run < control.within; run += 1) {
-    const seed = firstSeed + run;
-    const result = await runScenario(scenario, { seed, defects: control.defects() });
-    onRun();
-    const sentence = findCatch(control, result);
-    if (sentence !== undefined) return { control, seeds: run + 1, sentence };
+  seeds = control.script ? 1 : searchedSeeds,
+): Promise<Catch> {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
+    const violation = findCatch(control, await runControl(control, { seed }));
+    if (violation === undefined) continue;
+    await checkIntact(control, seed);
+    return { seed, violation };
   }
-  return { control, seeds: undefined, sentence: '' };
+  const subject = control.script ? 'Its script does not catch' : `None of ${seeds} seeds catches`;
+  throw new Error(`${subject} "${control.name}". ${howToReplay(control, firstSeed)}`);
+}
+
+/** Runs the control's scenario or script on the broken product, unless `options` has other defects. */
+export function runControl(control: Control, options: RunOptions): Promise<RunResult> {
+  const { scenario, script, defects } = control;
+  return runScenario(scenarioNamed(scenario), { script, defects: defects(), ...options });
 }
 
 /**
@@ -38,7 +49,29 @@ export function findCatch(
   { violations, findings }: Pick<RunResult, 'violations' | 'findings'>,
 ): string | undefined {
   if (violation) return violations.find((message) => violation.test(message));
-  return findings.find((message) => !message.startsWith('too few '));
+  return findings.find(isDefect);
+}
+
+/** A run in which too little happened shows no defect. */
+const isDefect = (violation: string): boolean => !violation.startsWith('too few ');
+
+/** Scenarios and seeds on which the intact product has passed. Many controls share one. */
+const passed = new Set<string>();
+
+async function checkIntact(control: Control, seed: number): Promise<void> {
+  const run = `${control.scenario} ${seed} ${control.script ? control.name : ''}`;
+  if (passed.has(run)) return;
+  const violation = (await runControl(control, { seed, defects: {} })).violations.find(isDefect);
+  if (violation !== undefined)
+    throw new Error(
+      `The intact product fails: ${violation}\n${howToReplay(control, seed, ' --intact')}`,
+    );
+  passed.add(run);
+}
+
+function howToReplay({ scenario, name }: Control, seed: number, flags = ''): string {
+  const args = `--scenario ${scenario} --control '${name.replaceAll("'", "'\\''")}' --seed ${seed}`;
+  return `To see the run: npm run simulate -- ${args}${flags} --trace trace.txt`;
 }
 
 export function scenarioNamed(name: string): Scenario {

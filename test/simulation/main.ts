@@ -1,10 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { runSeed } from '../support/seed.ts';
-import { catchControl, scenarioNamed, type CaughtControl } from './catch.ts';
+import { catchControl, findCatch, runControl, scenarioNamed } from './catch.ts';
 import { controls, type Control } from './controls/controls.ts';
 import { printHistory } from './history.ts';
 import { parseOptions, usage, type Options } from './options.ts';
-import { findPin, pinKey, readPins, writePins } from './pins.ts';
 import { Progress, type Output } from './progress.ts';
 import { runScenario, type RunOptions, type RunResult } from './run.ts';
 import type { Scenario } from './scenario.ts';
@@ -23,31 +22,31 @@ async function main(): Promise<boolean> {
     output.write(usage);
     return true;
   }
-  if (options.pin) return pinControls(options);
   if (options.controls) return runControls(options);
   if (options.table) {
-    output.write(`${markdownTable([])}\n`);
+    output.write(`${markdownTable()}\n`);
     return true;
   }
   const chosen = options.scenario === undefined ? scenarios : [scenarioNamed(options.scenario)];
-  output.write(`seed ${options.seed}, ${options.runs} run(s) each\n`);
+  const runs = options.runs ?? (options.isSeedGiven ? 1 : 100);
+  output.write(`seed ${options.seed}, ${runs} run(s) each\n`);
   let clean = true;
-  for (const scenario of chosen) clean = (await runSeeds(scenario, options)) && clean;
+  for (const scenario of chosen) clean = (await runSeeds(scenario, runs, options)) && clean;
   return clean;
 }
 
 /** Runs one scenario on successive seeds and stops at the first failure. */
-async function runSeeds(scenario: Scenario, options: Options): Promise<boolean> {
-  const progress = new Progress(output, scenario.name, options.runs);
+async function runSeeds(scenario: Scenario, runs: number, options: Options): Promise<boolean> {
+  const progress = new Progress(output, scenario.name, runs);
   const startMs = performance.now();
   let operations = 0;
   let cacheHits = 0;
-  for (let run = 0; run < options.runs; run += 1) {
+  for (let run = 0; run < runs; run += 1) {
     const how = runOptions(options, options.seed + run);
     const result = await runScenario(scenario, how);
     operations += result.operations;
     cacheHits += result.cacheHits;
-    if (run === options.runs - 1) saveArtifacts(result, options);
+    if (run === runs - 1) saveArtifacts(result, options);
     if (result.violations.length > 0) {
       progress.end(`${scenario.name}: FAILED at seed ${how.seed}`);
       await explain(scenario, { how, result, options });
@@ -56,9 +55,9 @@ async function runSeeds(scenario: Scenario, options: Options): Promise<boolean> 
     progress.step();
   }
   const seconds = (performance.now() - startMs) / 1000;
-  const speed = `${seconds.toFixed(1)} s, ${(options.runs / seconds).toFixed(0)} runs/s`;
+  const speed = `${seconds.toFixed(1)} s, ${(runs / seconds).toFixed(0)} runs/s`;
   progress.end(
-    `${scenario.name.padEnd(16)} ok: ${options.runs} runs, ${operations} operations, ${cacheHits} cache hits, ${speed}`,
+    `${scenario.name.padEnd(16)} ok: ${runs} runs, ${operations} operations, ${cacheHits} cache hits, ${speed}`,
   );
   return true;
 }
@@ -81,10 +80,8 @@ async function explain(
   output.write(
     `  ${result.operations} operations; the first ${short.operationsMax} are enough to fail. To reproduce:\n`,
   );
-  const control = options.control === undefined ? '' : ` --control '${options.control}'`;
-  const named = control === '' ? ` --scenario ${scenario.name}` : control;
   output.write(
-    `  npm run simulate --${named} --seed ${how.seed} --operations ${short.operationsMax} --trace trace.txt --history history.jsonl\n`,
+    `  npm run simulate -- --scenario ${scenario.name} --seed ${how.seed} --operations ${short.operationsMax} --trace trace.txt --history history.jsonl\n`,
   );
 }
 
@@ -98,58 +95,44 @@ function chosenControls({ control: name, scenario }: Options): readonly Control[
   return chosen;
 }
 
-/** Updates pins.json after each control, so an interrupted search keeps its results. Drops the pins of removed controls. */
-async function pinControls(options: Options): Promise<boolean> {
-  const keys = controls.map(pinKey);
-  const pins = Object.fromEntries(Object.entries(readPins()).filter(([key]) => keys.includes(key)));
+/** Runs the negative controls. Each must be caught. */
+async function runControls(options: Options): Promise<boolean> {
   const chosen = chosenControls(options);
-  let failed = 0;
+  const isReplay = (options.trace ?? options.history ?? options.operationsMax) !== undefined;
+  if (isReplay || options.intact) return replay(chosen[0]!, options);
+  let caught = 0;
   for (const control of chosen) {
-    const key = pinKey(control);
+    output.write(`${control.scenario.padEnd(16)} ${control.name}: `);
     try {
-      const seed = await findPin(control, pins[key]);
-      if (seed !== pins[key]) output.write(`${key}: ${pins[key] ?? 'no pin'} -> ${seed}\n`);
-      pins[key] = seed;
+      const { seed, violation } = await catchControl(control, options.seed);
+      const rate = options.runs
+        ? `, and on ${await countCatches(control, options)} of ${options.runs}`
+        : '';
+      output.write(`caught on seed ${seed}${rate}\n${' '.repeat(17)}${violation.slice(0, 160)}\n`);
+      caught += 1;
     } catch (error) {
-      failed += 1;
-      output.write(`${key}: FAILED. ${error instanceof Error ? error.message : String(error)}\n`);
+      output.write(`FAILED. ${error instanceof Error ? error.message : String(error)}\n`);
     }
-    writePins(pins);
   }
-  output.write(`${chosen.length - failed} of ${chosen.length} controls pinned\n`);
-  return failed === 0;
+  output.write(`${caught} of ${chosen.length} controls caught\n`);
+  return caught === chosen.length;
 }
 
-/** Runs the negative controls. Each must be caught within its seed limit. */
-async function runControls(options: Options): Promise<boolean> {
-  const { control: name } = options;
-  const chosen = chosenControls(options);
-  const [only] = chosen;
-  if (only && options.operationsMax !== undefined) return replay(only, options);
-  const firstSeed = name === undefined && options.runs > 1 ? 1 : options.seed;
-  const caught: CaughtControl[] = [];
-  for (const control of chosen) {
-    const progress = new Progress(output, control.scenario, control.within);
-    const item = await catchControl(control, firstSeed, () => progress.step());
-    const verdict =
-      item.seeds === undefined
-        ? `NOT CAUGHT within ${control.within} seeds`
-        : `caught at seed ${firstSeed + item.seeds - 1} (bound ${control.within})`;
-    progress.end(`${control.scenario.padEnd(16)} ${control.name}: ${verdict}`);
-    if (item.seeds !== undefined) output.write(`${' '.repeat(17)}${item.sentence.slice(0, 160)}\n`);
-    caught.push(item);
+/** Shows whether a control needs a script, and whether its script holds on every seed. */
+async function countCatches(control: Control, { seed: first, runs = 0 }: Options): Promise<number> {
+  let count = 0;
+  for (let seed = first; seed < first + runs; seed += 1) {
+    if (control.script) await catchControl(control, seed);
+    else if (findCatch(control, await runControl(control, { seed })) === undefined) continue;
+    count += 1;
   }
-  if (options.table) output.write(`\n${markdownTable(caught)}\n`);
-  const missed = caught.filter(({ seeds }) => seeds === undefined).length;
-  output.write(`${caught.length - missed} of ${caught.length} controls caught\n`);
-  return missed === 0;
+  return count;
 }
 
 /** Runs one control on one seed and saves its history and trace. */
 async function replay(control: Control, options: Options): Promise<boolean> {
-  const scenario = scenarioNamed(control.scenario);
-  const how = { ...runOptions(options, options.seed), defects: control.defects() };
-  const result = await runScenario(scenario, how);
+  const how = runOptions(options, options.seed);
+  const result = await runControl(control, options.intact ? { ...how, defects: {} } : how);
   saveArtifacts(result, options);
   for (const sentence of result.violations.slice(0, 5))
     output.write(`  ${sentence.slice(0, 1_000)}\n`);

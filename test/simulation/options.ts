@@ -4,12 +4,14 @@ export interface Options {
   /** Undefined runs all scenarios. */
   readonly scenario: string | undefined;
   readonly seed: number;
-  readonly runs: number;
+  readonly runs: number | undefined;
+  readonly isSeedGiven: boolean;
   readonly operationsMax: number | undefined;
   readonly controls: boolean;
   /** Selects controls whose name contains this text. */
   readonly control: string | undefined;
-  readonly pin: boolean;
+  /** Replays a control's run without its defect. */
+  readonly intact: boolean;
   readonly table: boolean;
   readonly history: string | undefined;
   readonly trace: string | undefined;
@@ -22,9 +24,9 @@ export const usage = `npm run simulate -- [options]
   --seed N           first seed (default: QUORATE_TEST_SEED, or 1)
   --runs N           number of seeds (default: 100, or 1 with --seed)
   --operations N     stop after N operations, to replay a shrunk failure
-  --controls         inject known defects and check that each is caught
-  --control NAME     run only the controls whose name contains NAME
-  --pin              find a new seed for each control whose pin is stale or missing, and update pins.json
+  --controls         inject known defects and check that each is caught; with --runs, on how many seeds
+  --control NAME     run only the controls whose name contains NAME; with --trace or --history, replay one seed
+  --intact           replay a control's run without its defect
   --table            print the guarantees, checkers and controls as a Markdown table
   --history FILE     write the history of the last run as JSON Lines
   --trace FILE       write the event trace of the last run
@@ -45,7 +47,7 @@ export function parseOptions(args: readonly string[], chosenSeed: number): Optio
       trace: text,
       all: flag,
       controls: flag,
-      pin: flag,
+      intact: flag,
       table: flag,
       help: flag,
     },
@@ -54,12 +56,12 @@ export function parseOptions(args: readonly string[], chosenSeed: number): Optio
   return {
     scenario: values.all ? undefined : values.scenario,
     seed: seed ?? chosenSeed,
-    // An explicit seed means one run, unless --runs is set.
-    runs: count('runs', values.runs) ?? (seed === undefined ? 100 : 1),
+    runs: count('runs', values.runs),
+    isSeedGiven: seed !== undefined,
     operationsMax: count('operations', values.operations),
     controls: values.controls === true || values.control !== undefined,
     control: values.control,
-    pin: values.pin === true,
+    intact: values.intact === true,
     table: values.table === true,
     history: values.history,
     trace: values.trace,

@@ -2,6 +2,7 @@ import type { Defects } from './controls/defects.ts';
 import type { Operation } from './history.ts';
 import { hangs } from './checkers/hangs.ts';
 import { defaultSetting, type Scenario, type Violations } from './scenario.ts';
+import { Stage, type Script } from './scripts/stage.ts';
 import { AntiEntropy } from './world/anti-entropy.ts';
 import { Moves } from './world/moves.ts';
 import { Nemesis } from './world/nemesis.ts';
@@ -14,6 +15,8 @@ export interface RunOptions {
   readonly operationsMax?: number;
   readonly trace?: 'none' | 'hash' | 'lines';
   readonly defects?: Defects;
+  /** Replaces the scenario's clients and faults. */
+  readonly script?: Script | undefined;
 }
 
 export interface RunResult {
@@ -52,7 +55,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   // Injected faults create thousands of errors per second, and their stack traces are useless.
   Error.stackTraceLimit = 0;
   try {
-    await world.schedule.run(runPhases(scenario, world), limitMs);
+    await world.schedule.run(runPhases(scenario, world, options.script), limitMs);
     findings = scenario.check(world);
     violations.push(...hangs(world.history.operations), ...findings);
   } catch (error) {
@@ -76,21 +79,13 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
   };
 }
 
-async function runPhases(scenario: Scenario, world: World): Promise<void> {
+async function runPhases(scenario: Scenario, world: World, script?: Script): Promise<void> {
   await world.begin();
   await scenario.setup(world);
   const moves = new Moves(world);
   const repair = new AntiEntropy(world);
-  const nemesis = scenario.faults && new Nemesis(world, scenario.faults, repair);
-  world.startFaults();
-  const { repairEveryMs, repairLoops = 2 } = scenario;
-  if (repairEveryMs !== undefined) repair.start(repairEveryMs, repairLoops);
-  void nemesis?.run();
-  if (scenario.movesEveryMs !== undefined) void moves.run(scenario.movesEveryMs);
-  await scenario.clients(world);
-  nemesis?.stop();
-  moves.stop();
-  repair.stop();
+  if (script) await script(new Stage(world, repair, moves));
+  else await runClients(scenario, world, repair, moves);
   world.stopFaults();
   await world.sleep(quietMs);
   // A pending fault may have started since the first call.
@@ -104,6 +99,25 @@ async function runPhases(scenario: Scenario, world: World): Promise<void> {
   world.afterwards();
   await scenario.afterwards(world);
   if (!scenario.withoutAntiEntropy) await repair.settle();
+}
+
+/** Runs the scenario's clients under random faults, repairs and moves. */
+async function runClients(
+  scenario: Scenario,
+  world: World,
+  repair: AntiEntropy,
+  moves: Moves,
+): Promise<void> {
+  const nemesis = scenario.faults && new Nemesis(world, scenario.faults, repair);
+  world.startFaults();
+  const { repairEveryMs, repairLoops = 2 } = scenario;
+  if (repairEveryMs !== undefined) repair.start(repairEveryMs, repairLoops);
+  void nemesis?.run();
+  if (scenario.movesEveryMs !== undefined) void moves.run(scenario.movesEveryMs);
+  await scenario.clients(world);
+  nemesis?.stop();
+  moves.stop();
+  repair.stop();
 }
 
 /**

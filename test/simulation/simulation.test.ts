@@ -1,11 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { runSeed } from '../support/seed.ts';
-import { scenarioNamed } from './catch.ts';
+import { catchControl, scenarioNamed } from './catch.ts';
 import { controls } from './controls/controls.ts';
 import type { ReplicaOptions } from './controls/defects.ts';
 import { RepeatingReplica } from './controls/replicas.ts';
 import { expectNoViolation } from './expect-no-violation.ts';
-import { pinKey, readPins } from './pins.ts';
 import { runScenario } from './run.ts';
 import { scenarios } from './scenarios.ts';
 import { shrink } from './shrink.ts';
@@ -50,7 +49,8 @@ describe('a failing run', () => {
   test('shrinks to a prefix of the same run', async () => {
     const control = controls.find(({ scenario }) => scenario === 'one-lww')!;
     const scenario = scenarioNamed(control.scenario);
-    const options = { seed: readPins()[pinKey(control)]!, defects: control.defects() };
+    const { seed } = await catchControl(control, runSeed);
+    const options = { seed, defects: control.defects() };
     const failed = await runScenario(scenario, options);
     expect(failed.violations).not.toEqual([]);
     const { operationsMax, result } = await shrink(scenario, options, failed);

@@ -80,12 +80,12 @@ const scenario = 'ownership';
 export const accessControls: readonly Control[] = [
   {
     name: 'a creation is authorized on an earlier read',
-    ...{ scenario, within: 20, violation: /had two owners at once/ },
+    ...{ scenario, violation: /had two owners at once/ },
     defects: checkingOnRead((user, owners, next) => owners.length === 0 && next === user),
   },
   {
     name: 'a transfer is authorized on an earlier read',
-    ...{ scenario, within: 200, violation: /had two owners: the rules allow no order/ },
+    ...{ scenario, violation: /had two owners: the rules allow no order/ },
     defects: checkingOnRead(
       (user, owners, next) =>
         next !== user && owners.length > 0 && owners.every((owner) => owner === user),
@@ -93,32 +93,32 @@ export const accessControls: readonly Control[] = [
   },
   {
     name: 'reads at ONE skip the rules',
-    ...{ scenario, within: 20, violation: /read a version of .* that belongs to/ },
+    ...{ scenario, violation: /read a version of .* that belongs to/ },
     defects: uncheckedReads,
   },
   {
     name: 'deletions skip the rules',
-    ...{ scenario, within: 50, violation: /was replaced, but not by its owner/ },
+    ...{ scenario, violation: /was replaced, but not by its owner/ },
     defects: uncheckedDeletions,
   },
   {
     name: 'a forbidden put is written anyway',
-    ...{ scenario, within: 20, violation: /refused with FORBIDDEN, but left a trace/ },
+    ...{ scenario, violation: /refused with FORBIDDEN, but left a trace/ },
     defects: writingAfterRefusal,
   },
   {
     name: 'a put with a stale context replaces what it has not seen',
-    ...{ scenario, within: 50, violation: /was acknowledged, and is lost/ },
+    ...{ scenario, violation: /was acknowledged, and is lost/ },
     defects: replacingUnseen,
   },
   {
     name: "a user's update loses its idempotency key",
-    ...{ scenario, within: 300, violation: /was applied twice/ },
+    ...{ scenario, violation: /was applied twice/ },
     defects: withoutIdempotency,
   },
   {
     name: 'look-ups are cached forever',
-    ...{ scenario, within: 20, violation: /after the revocation/ },
+    ...{ scenario, violation: /after the revocation/ },
     defects: cachingLookups,
   },
 ];

@@ -179,47 +179,47 @@ const scenario = 'application';
 export const applicationControls: readonly Control[] = [
   {
     name: 'retried edits undo each other',
-    ...{ scenario, within: 10, violation: /lacks title, which no write set/ },
+    ...{ scenario, violation: /lacks title, which no write set/ },
     defects: undoingCrossedRetries,
   },
   {
     name: 'a cascade undoes an acknowledged move',
-    ...{ scenario, within: 10, violation: /(is missing|has lost its reference), although/ },
+    ...{ scenario, violation: /(is missing|has lost its reference), although/ },
     defects: overwritingMoves,
   },
   {
     name: 'a cascade deletes a moved task and writes it back',
-    ...{ scenario, within: 10, violation: /^Comment .* is gone .* survives/ },
+    ...{ scenario, violation: /^Comment .* is gone .* survives/ },
     defects: writingMovesBack,
   },
   {
     name: 'a cascade waits for every replica',
-    ...{ scenario, within: 10, violation: /outlives .* with a replica down/ },
+    ...{ scenario, violation: /outlives .* with a replica down/ },
     defects: waitingForAll,
   },
   {
     name: 'a list omits a child',
-    ...{ scenario, within: 10, violation: /in the list by parent .* is missing, although/ },
+    ...{ scenario, violation: /in the list by parent .* is missing, although/ },
     defects: shorteningLists,
   },
   {
     name: 'a lookup is older than the record that it reveals',
-    ...{ scenario, within: 10, violation: /when that user was no member/ },
+    ...{ scenario, violation: /when that user was no member/ },
     defects: reusingLookups,
   },
   {
     name: 'a user gets the members that a model does not declare',
-    ...{ scenario, within: 10, violation: /reveals the removed field/ },
+    ...{ scenario, violation: /reveals the removed field/ },
     defects: listingStoredValues,
   },
   {
     name: 'an idle gateway keeps its rules and its model',
-    ...{ scenario, within: 20, violation: /reveals the removed field/ },
+    ...{ scenario, violation: /reveals the removed field/ },
     defects: keepingRulesWhileIdle,
   },
   {
     name: 'a partial purge leaves the versions that a deletion hid',
-    ...{ scenario, within: 60, violation: /final audit .* misses import/ },
+    ...{ scenario, violation: /final audit .* misses import/ },
     defects: purgingHiddenVersions,
   },
 ];

@@ -30,13 +30,11 @@ export const attemptControls: readonly Control[] = [
   {
     name: 'the record of a write does not tell of its attempts',
     scenario: 'retried',
-    within: 100,
     defects: () => rewritingCells(withoutAttempts),
   },
   {
     name: 'the record of a document change does not list its attempts',
     scenario: 'retried-late',
-    within: 100,
     defects: () => rewritingCells(withoutAttempts),
   },
 ];

@@ -44,21 +44,18 @@ export const backupControls: readonly Control[] = [
   {
     name: 'a backup takes its snapshots without a common barrier',
     scenario: 'bank-backups',
-    within: 60,
     violation: /^wrong total: backup/,
     defects: releasedEarly,
   },
   {
     name: 'a backup resolves intents with the live transaction records',
     scenario: 'bank-backups',
-    within: 60,
     violation: /^wrong total: backup/,
     defects: liveRecords,
   },
   {
     name: 'a backup of unique names resolves intents with the live transaction records',
     scenario: 'unique-names-backups',
-    within: 100,
     violation: /^(wrong state|(lasting )?duplicate name):.* backup/,
     defects: liveRecords,
   },

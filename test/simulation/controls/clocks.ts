@@ -18,13 +18,11 @@ export const clockControls: readonly Control[] = [
   {
     name: 'gateways use their own clocks',
     scenario: 'clocks',
-    within: 10,
     defects: trusting(({ process }) => process.clock),
   },
   {
     name: "each gateway uses one replica's clock instead of the median",
     scenario: 'clocks',
-    within: 10,
     defects: trusting(({ process, world: { servers } }) => {
       const nearest = Number(process.name.slice(1)) % servers.length;
       return servers[nearest]!.process.clock;

@@ -1,4 +1,6 @@
 import { consensusRules } from '../../../src/replication/paxos/proposer.ts';
+import { lostWithoutRetag, repairPastPromise } from '../scripts/paxos.ts';
+import type { Script } from '../scripts/stage.ts';
 import type { Process } from '../world/process.ts';
 import type { Defects } from './defects.ts';
 import { forgetfulFeed, losingFeed, reorderingFeed, unsteadyFeed } from './feeds.ts';
@@ -82,8 +84,8 @@ import { validatedReadControls } from './validated-reads.ts';
 export interface Control {
   readonly name: string;
   readonly scenario: string;
-  /** Maximum number of seeds needed to catch it. */
-  readonly within: number;
+  /** Needed if random faults catch the defect on fewer than one seed in ten. */
+  readonly script?: Script;
   /**
    * The violation that counts as catching it. Default: any broken guarantee that the scenario's `check` finds, but not
    * a late response, an unexplained error or a run in which too little happened.
@@ -100,19 +102,16 @@ export const controls: readonly Control[] = [
   {
     name: 'no anti-entropy',
     scenario: 'repair',
-    within: 5,
     defects: () => ({ parts: { repair: { antiEntropyEveryMs: 0 } } }),
   },
   {
     name: 'each replica forgets deletions by itself, whatever the others hold',
     scenario: 'repair',
-    within: 20,
     defects: () => ({ link: (link) => new CollectingLink(link) }),
   },
   {
     name: 'repair overwrites instead of joining',
     scenario: 'one-siblings',
-    within: 20,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? link : new OverwritingLink(link)),
     }),
@@ -120,7 +119,6 @@ export const controls: readonly Control[] = [
   {
     name: 'dots minted in the name of the gateway',
     scenario: 'one-siblings',
-    within: 20,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new GatewayNamedLink(link, process.name) : link,
@@ -129,31 +127,26 @@ export const controls: readonly Control[] = [
   {
     name: 'statements act after their deadline',
     scenario: 'one-siblings',
-    within: 200,
     defects: () => ({ replica: (options) => new ZombieReplica(options) }),
   },
   {
     name: 'an unanswered mint is taken for a refused one',
     scenario: 'one-siblings',
-    within: 20,
     defects: () => ({ link: (link) => new ConfidentLink(link) }),
   },
   {
     name: 'tombstones are forgotten at once',
     scenario: 'one-siblings',
-    within: 20,
     defects: () => ({ replica: (options) => new ForgetfulReplica(options) }),
   },
   {
     name: 'a wiped replica comes back under its old name',
     scenario: 'one-siblings',
-    within: 100,
     defects: () => ({ keepsIncarnation: true, unnoticed: true, wipes: true }),
   },
   {
     name: 'a replica does not check in whose name a dot is minted',
     scenario: 'one-siblings',
-    within: 600,
     defects: () => ({
       replica: (options) => new AnyNameReplica(options),
       unnoticed: true,
@@ -163,32 +156,27 @@ export const controls: readonly Control[] = [
   {
     name: 'tenants share their keys',
     scenario: 'one-siblings',
-    within: 10,
     defects: () => ({ link: (link) => new OneTenantLink(link) }),
   },
   {
     name: 'no anti-entropy',
     scenario: 'one-siblings',
-    within: 20,
     defects: () => ({ noAntiEntropy: true }),
   },
   {
     name: 'the last arrival wins, not the last write',
     scenario: 'one-lww',
-    within: 20,
     defects: () => ({ replica: (options) => new LastArrivalReplica(options) }),
   },
   {
     name: 'no write-back: repair in the background only',
     scenario: 'quorum-partial',
-    within: 50,
     violation: /goes back behind/,
     defects: () => ({ store: withoutWriteBack }),
   },
   {
     name: 'hints counted as acknowledgements',
     scenario: 'quorum',
-    within: 50,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new HintingLink(link, process.clock) : link,
@@ -197,157 +185,133 @@ export const controls: readonly Control[] = [
   {
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'quorum-disks',
-    within: 50,
     defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a standby is taken for its primary',
     scenario: 'quorum-standbys',
-    within: 50,
     defects: () => ({ trustsStandbys: true }),
   },
   {
     name: 'hints counted as acknowledgements without "sloppy"',
     scenario: 'handoff',
-    within: 50,
     defects: () => ({ store: withHintsCounted }),
   },
   {
     name: 'hints that are acknowledged, and not kept',
     scenario: 'sloppy',
-    within: 20,
     defects: () => ({ replica: (options) => new CarelessReplica(options) }),
   },
   {
     name: 'a row that was handed over goes on under its old name',
     scenario: 'outages',
-    within: 500,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'no anti-entropy: what a gateway minted elsewhere before it died stays there',
     scenario: 'strays',
-    within: 300,
     defects: () => ({ parts: { repair: { antiEntropyEveryMs: 0 } } }),
   },
   {
     name: '"not found" counted before a quorum has said so',
     scenario: 'quorum',
-    within: 50,
     defects: () => ({ link: (link) => new AbsentLink(link) }),
   },
   {
     name: 'session token not looked at',
     scenario: 'session',
-    within: 20,
     defects: () => ({ store: withoutSession }),
   },
   {
     name: 'what a token lists of a key is taken for all that was seen of it',
     scenario: 'session-bulk',
-    within: 400,
     defects: () => ({ store: withWholeTokens }),
   },
   {
     name: 'a write does not know the token of its session',
     scenario: 'session-newest',
-    within: 20,
     defects: () => ({ store: withForgetfulWrites }),
   },
   {
     name: 'SESSION writes store no dependencies',
     scenario: 'session',
-    within: 100,
     defects: () => ({ link: (link) => new TruncatingLink(link, 0) }),
   },
   {
     name: 'dependency list truncated to one',
     scenario: 'causal',
-    within: 2000,
     defects: () => ({ link: (link) => new TruncatingLink(link, 1) }),
   },
   {
     name: 'causal token not looked at',
     scenario: 'causal',
-    within: 100,
     defects: () => ({ store: withoutSession }),
   },
   {
     name: 'rule A off: repair goes past a promise',
     scenario: 'linearizable',
-    within: 500,
-    defects: () => ruleAOff(),
+    script: repairPastPromise,
+    defects: ruleAOff,
   },
   {
     name: 'rule B off: a round that changes nothing does not re-tag',
     scenario: 'linearizable',
-    within: 500,
+    script: lostWithoutRetag,
     defects: () => ({ parts: { rules: { ...consensusRules, retag: false } } }),
   },
   {
     name: 'a refused compare-and-set does not finish its round',
     scenario: 'linearizable',
-    within: 200,
     defects: () => ({ parts: { rules: { ...consensusRules, acceptOnDisagreement: false } } }),
   },
   {
     name: 'amnesia: a wiped replica takes part at once',
     scenario: 'linearizable',
-    within: 2_000,
     defects: () => ({ unnoticed: true, wipes: true }),
   },
   {
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'linearizable-disks',
-    within: 400,
     defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a promise that came with an accept serves twice',
     scenario: 'linearizable-alone',
-    within: 50,
     defects: () => ({ parts: { rules: { ...consensusRules, singleUsePromise: false } } }),
   },
   {
     name: 'an accept goes through although another proposer was met since',
     scenario: 'linearizable-alone',
-    within: 300,
     defects: () => ({ replica: (options) => new ObligingReplica(options) }),
   },
   {
     name: 'a refusal is answered on a promise that came with an accept',
     scenario: 'linearizable-alone',
-    within: 300,
     defects: () => ({ parts: { rules: { ...consensusRules, prepareForNoOp: false } } }),
   },
   {
     name: 'LINEARIZABLE reads served at ONE',
     scenario: 'linearizable',
-    within: 20,
     defects: () => ({ store: withStaleReads }),
   },
   {
     name: 'a retry is applied again',
     scenario: 'linearizable',
-    within: 50,
     defects: () => ({ store: withoutIdempotency }),
   },
   {
     name: 'an accepted version overwrites what it has not read',
     scenario: 'mixed',
-    within: 20,
     defects: () => ({ link: (link) => new OverwritingAccepts(link) }),
   },
   {
     name: 'a re-tagged version is new to those who have replaced it',
     scenario: 'mixed',
-    within: 400,
     defects: () => ({ link: (link) => new ForgettingLink(link) }),
   },
   {
     name: 'a proposal removes what it has read before it is chosen',
     scenario: 'mixed',
-    within: 2000,
     // Hints would mask the defect.
     defects: () => ({
       link: (link) => new HastyAccepts(link),
@@ -357,7 +321,6 @@ export const controls: readonly Control[] = [
   {
     name: 'a fence is not looked at by reads',
     scenario: 'resolve',
-    within: 40,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new UnsettledReads(link, ['fenced']) : link,
@@ -366,7 +329,6 @@ export const controls: readonly Control[] = [
   {
     name: 'a fence is forgotten',
     scenario: 'resolve',
-    within: 40,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new ForgottenFences(link) : link),
     }),
@@ -374,7 +336,6 @@ export const controls: readonly Control[] = [
   {
     name: 'a read does not look whether what it shows is doubted',
     scenario: 'resolve',
-    within: 400,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new UnsettledReads(link, ['doubted', 'condemned']) : link,
@@ -383,7 +344,6 @@ export const controls: readonly Control[] = [
   {
     name: 'what a fenced write had replaced is not brought back',
     scenario: 'resolve',
-    within: 60,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnrenewedLink(link) : link),
     }),
@@ -391,13 +351,11 @@ export const controls: readonly Control[] = [
   {
     name: 'what no log knows never was',
     scenario: 'resolve',
-    within: 10,
     defects: () => ({ link: (link) => new SilentLogs(link) }),
   },
   {
     name: 'a fence leaves the stamp of what stands as it is',
     scenario: 'resolve-newest',
-    within: 1000,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnstampedFences(link) : link),
     }),
@@ -405,19 +363,16 @@ export const controls: readonly Control[] = [
   {
     name: 'logs name another writer of every round',
     scenario: 'resolve-linearizable',
-    within: 10,
     defects: () => ({ link: (link) => new LyingLogs(link) }),
   },
   {
     name: 'pages that differ sum up to the same',
     scenario: 'quorum',
-    within: 50,
     defects: () => ({ link: (link) => new SilentSumsLink(link) }),
   },
   {
     name: 'cells that differ are told to be the same where they are asked for briefly',
     scenario: 'quorum',
-    within: 50,
     defects: () => {
       const whole = new Map<string, bigint>();
       return { link: (link) => new EchoingLink(link, whole) };
@@ -426,25 +381,21 @@ export const controls: readonly Control[] = [
   {
     name: 'deleted keys eat a page',
     scenario: 'range',
-    within: 20,
     defects: () => ({ link: (link) => new ShortPageLink(link) }),
   },
   {
     name: 'a page that ended by its bytes is taken for the last',
     scenario: 'range',
-    within: 20,
     defects: () => ({ link: (link) => new LastPageLink(link) }),
   },
   {
     name: 'a write does not end the retirement of its key',
     scenario: 'range',
-    within: 20,
     defects: () => ({ replica: (options) => new StubbornReplica(options) }),
   },
   {
     name: 'ranges pass over a deletion that a minority holds',
     scenario: 'deletions',
-    within: 100,
     // Hints would mask the defect.
     defects: () => ({
       replica: (options) => new HastyReplica(options),
@@ -454,68 +405,57 @@ export const controls: readonly Control[] = [
   {
     name: 'a change is dropped on its way to the subscriber',
     scenario: 'changes',
-    within: 20,
     defects: () => ({ feed: losingFeed }),
   },
   {
     name: 'the cursor is not looked at: a feed goes on from now',
     scenario: 'changes',
-    within: 20,
     defects: () => ({ feed: forgetfulFeed }),
   },
   {
     name: 'changes of a key are told out of order',
     scenario: 'changes',
-    within: 20,
     defects: () => ({ feed: reorderingFeed }),
   },
   {
     name: 'the last event before a reconnect is lost',
     scenario: 'changes',
-    within: 50,
     defects: () => ({ feed: unsteadyFeed }),
   },
   {
     name: 'a resumed feed does not know what was told before',
     scenario: 'changes',
-    within: 20,
     defects: () => ({ log: withoutRecall }),
   },
   {
     name: 'the log is read past the oldest running transaction',
     scenario: 'changes-of-keys',
-    within: 200,
     defects: () => ({ log: readingPastTheOldestRunning }),
   },
   {
     name: 'a trimmed log is passed over without a gap',
     scenario: 'changes',
-    within: 100,
     defects: () => ({ log: silentAboutTrimming }),
   },
   {
     name: 'what was not followed at the first read of a log is never sent',
     scenario: 'changes-of-keys',
-    within: 60,
     defects: () => ({ log: withFirstKeyFilter }),
   },
   {
     name: 'a log that came with a dump is read as if its server had written it',
     scenario: 'changes-moved',
-    within: 20,
     defects: () => ({ trustsDumps: true }),
   },
   {
     name: 'what is refused is tried again without end',
     scenario: 'availability',
-    within: 10,
     violation: /^the run hangs: a request is still open/,
     defects: () => ({ store: neverRefusing }),
   },
   {
     name: 'levels downgraded in silence',
     scenario: 'availability',
-    within: 10,
     defects: () => ({ store: downgrading }),
   },
   ...leaderControls,

@@ -34,13 +34,11 @@ export const cuttingControls: readonly Control[] = [
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'quorum-cutting',
-    within: 100,
     defects: () => ({ operator: skipCopy }),
   },
   {
     name: 'requests go to the new place of a range before its data',
     scenario: 'linearizable-cutting',
-    within: 60,
     defects: () => ({ operator: skipCopyAndMoveFar }),
   },
 ];

@@ -34,13 +34,11 @@ export const documentControls: readonly Control[] = [
   {
     name: 'a reset drops totals, and does not say what it had seen of them',
     scenario: 'merging',
-    within: 200,
     defects: () => ({ link: (link) => new ForgettingParts(link, 'taken') }),
   },
   {
     name: 'an add names no element',
     scenario: 'merging',
-    within: 5,
     defects: () => ({ link: (link) => new ForgettingParts(link, 'element') }),
   },
 ];

@@ -107,40 +107,38 @@ const scenario = 'indexes';
 export const indexControls: readonly Control[] = [
   {
     name: 'a row is returned as a replica lists it, without a second read',
-    ...{ scenario, within: 30, violation: /at QUORUM returned a stale value/ },
+    ...{ scenario, violation: /at QUORUM returned a stale value/ },
     defects: withoutSecondRead,
   },
   {
     name: 'a MERGE write is acknowledged before a majority holds one state',
-    ...{ scenario, within: 100, violation: /^find in merge\..* at QUORUM missed/ },
+    ...{ scenario, violation: /^find in merge\..* at QUORUM missed/ },
     defects: () => ({ store: withoutAgreement }),
   },
   {
     name: 'a replica accepts a write with terms for an older set of indexes',
-    ...{ scenario, within: 10, violation: /at QUORUM missed/ },
+    ...{ scenario, violation: /at QUORUM missed/ },
     defects: () => ({ replica: (options) => new UnfencedReplica(options) }),
   },
   {
     name: 'a replica that has not finished its backfill counts',
-    ...{ scenario, within: 30, violation: /^find in \S+\.byVotes .* at QUORUM missed/ },
+    ...{ scenario, violation: /^find in \S+\.byVotes .* at QUORUM missed/ },
     defects: () => ({ replica: (options) => new AlwaysReadyReplica(options) }),
   },
   {
     name: "find does not read the session's keys",
-    ...{ scenario, within: 100, violation: /at (READ_YOUR_WRITES|SESSION|CAUSAL) missed/ },
+    ...{ scenario, violation: /at (READ_YOUR_WRITES|SESSION|CAUSAL) missed/ },
     defects: () => ({ store: withoutSessionKeys }),
   },
   {
     name: 'a count ends at a page that fails',
     scenario,
-    within: 30,
     violation: /^count of .* although /,
     defects: () => ({ store: withPartialCounts }),
   },
   {
     name: 'a filter or count reads only one replica',
     scenario,
-    within: 30,
     violation: /^(count|filter) of /,
     defects: () => ({ store: withCountsOnOneReplica }),
   },

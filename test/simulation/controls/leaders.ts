@@ -30,55 +30,46 @@ export const leaderControls: readonly Control[] = [
   {
     name: 'a write of an old term is accepted',
     scenario: 'leader',
-    within: 300,
     defects: () => ({ replica: (options) => new LoyalReplica(options) }),
   },
   {
     name: 'a leader that has not caught up goes on from its own row',
     scenario: 'leader',
-    within: 100,
     defects: without('catchUp'),
   },
   {
     name: 'a read asks the leader, and no majority whether it still is one',
     scenario: 'leader',
-    within: 100,
     defects: () => ({ store: believingLeaders }),
   },
   {
     name: 'followers are sent what the leader has not ordered',
     scenario: 'leader',
-    within: 100,
     defects: without('leaderFirst'),
   },
   {
     name: 'followers are sent what the leader has not ordered',
     scenario: 'leader-crowd',
-    within: 100,
     defects: without('leaderFirst'),
   },
   {
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'leader-disks',
-    within: 400,
     defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a write of an old term is accepted',
     scenario: 'leader-switched',
-    within: 400,
     defects: () => ({ replica: (options) => new LoyalReplica(options) }),
   },
   {
     name: 'any follower is taken to be within the bound',
     scenario: 'followers',
-    within: 20,
     defects: () => ({ store: believingFollowers }),
   },
   {
     name: 'logs name another writer of every round',
     scenario: 'resolve-leader',
-    within: 100,
     defects: () => ({ link: (link) => new LyingLogs(link) }),
   },
 ];

@@ -18,14 +18,12 @@ export const loneWriterControls: readonly Control[] = [
   {
     name: 'the order of a saved list is not stored',
     scenario: 'lone-writer',
-    within: 20,
     violation: /but its writer saved/,
     defects: () => ({ link: (link) => new ForgettingParts(link, 'order') }),
   },
   {
     name: 'set and add do not read first',
     scenario: 'lone-writer',
-    within: 300,
     violation: /but its writer saved/,
     defects: () => ({ store: withBlindUpdates }),
   },

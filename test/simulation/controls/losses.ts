@@ -42,13 +42,11 @@ export const lossControls: readonly Control[] = [
   {
     name: 'idempotency records expire without a confirmation',
     scenario: 'retried-late',
-    within: 100,
     defects: () => rewritingCells(confirmedBlindly),
   },
   {
     name: 'strictContext is ignored',
     scenario: 'strict-context',
-    within: 5,
     defects: () => ({
       store: ({ store }) =>
         withOverrides(store, {
@@ -59,13 +57,11 @@ export const lossControls: readonly Control[] = [
   {
     name: 'an acknowledged write is fenced',
     scenario: 'resolve-safely',
-    within: 200,
     defects: () => ({ store: fencingIn('values') }),
   },
   {
     name: 'a change of a document is fenced while a replica is unreachable',
     scenario: 'resolve-safely',
-    within: 200,
     defects: () => ({ store: fencingIn('documents') }),
   },
 ];

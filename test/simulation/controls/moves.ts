@@ -109,7 +109,6 @@ function withEarlyReaping({ store, deps, repair }: AssembledStore, world: World)
 const skipCopyControl = (scenario: string): Control => ({
   name: 'requests go to the new place of a key before its data',
   scenario,
-  within: 60,
   defects: () => ({ operator: skipCopy }),
 });
 
@@ -119,61 +118,51 @@ export const movingControls: readonly Control[] = [
   {
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
-    within: 100,
     defects: () => ({ link: (link) => new UnfencedLink(link) }),
   },
   {
     name: 'a key in two places is read and written as if it were in one',
     scenario: 'quorum-moving',
-    within: 100,
     defects: () => ({ store: withSingleQuorum }),
   },
   {
     name: 'a row that was emptied goes on under its old name',
     scenario: 'outages-moving',
-    within: 100,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'an old member that is there is left out of the copy',
     scenario: 'single-moving',
-    within: 40,
     defects: () => ({ operator: markOneLost }),
   },
   {
     name: 'what was written while the new replicas were filled is not brought to them',
     scenario: 'quorum-moving',
-    within: 200,
     defects: () => ({ store: withoutComparing, parts: withoutCache }),
   },
   {
     name: 'closing a replica does not wait for the writes under way',
     scenario: 'stalls-moving',
-    within: 600,
     defects: () => ({ closesAtOnce: true }),
   },
   {
     name: 'a round takes its promises along into a later topology',
     scenario: 'stalls-moving',
-    within: 150,
     defects: () => ({ store: withLatestPlacement }),
   },
   {
     name: 'a mover that comes late empties a row that has come back',
     scenario: 'stalls-moving',
-    within: 150,
     defects: () => ({ link: (link) => new EpochlessCollectLink(link) }),
   },
   {
     name: 'the old place keeps its rows',
     scenario: 'repair-moving',
-    within: 150,
     defects: () => ({ link: (link) => new KeepingLink(link) }),
   },
   {
     name: 'deletions are forgotten by the old place alone',
     scenario: 'repair-moving',
-    within: 150,
     defects: () => ({ store: withEarlyReaping, parts: withoutCache }),
   },
   skipCopyControl('linearizable-moving'),

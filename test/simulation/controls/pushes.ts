@@ -29,21 +29,21 @@ const scenario = 'pushes';
 export const pushControls: readonly Control[] = [
   {
     name: 'no gateway finishes an interrupted push',
-    ...{ scenario, within: 20, violation: /is half applied/ },
+    ...{ scenario, violation: /is half applied/ },
     defects: patching((assembled) => {
       openSchemas(assembled).unfinished.list = () => Promise.resolve([]);
     }),
   },
   {
     name: 'a push skips its interim rules',
-    ...{ scenario, within: 20, violation: /rules of two schemas/ },
+    ...{ scenario, violation: /rules of two schemas/ },
     defects: rewriting((next, before) =>
       before && next.settings.rules?.some(({ when }) => when?.startsWith('(')) ? before : next,
     ),
   },
   {
     name: 'a push drops a unique index before its successor is ready',
-    ...{ scenario, within: 20, violation: /no unique index/ },
+    ...{ scenario, violation: /no unique index/ },
     defects: rewriting(({ catalog, ...next }) => ({
       ...next,
       catalog: catalog && { ...catalog, indexes: catalog.indexes.slice(-1) },

@@ -42,7 +42,6 @@ export const regionControls: readonly Control[] = [
   {
     name: 'a local quorum counts a far replica',
     scenario: 'regions',
-    within: 60,
     violation: /^LOCAL_QUORUM: /,
     defects: withQuorums(({ local, each, home }) => {
       const far = each.flatMap(({ region, replicas }) => (region === home ? [] : replicas));
@@ -54,14 +53,12 @@ export const regionControls: readonly Control[] = [
   {
     name: 'EACH_QUORUM accepts a plain majority',
     scenario: 'regions',
-    within: 60,
     violation: /^(LOCAL|EACH)_QUORUM: /,
     defects: withQuorums(() => ({ each: [] })),
   },
   {
     name: 'a session forgets its region',
     scenario: 'regions',
-    within: 60,
     violation: /^SESSION: /,
     defects: () => ({ store: forgettingRegions }),
   },

@@ -35,7 +35,6 @@ export const replacedKeyspaceControls: readonly Control[] = [
   {
     name: 'a subscription stays with a keyspace that was dropped',
     scenario: 'changes-replaced',
-    within: 5,
     defects: () => ({ feed: stayingFeed }),
   },
 ];

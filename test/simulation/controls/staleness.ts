@@ -4,7 +4,6 @@ export const stalenessControls: readonly Control[] = [
   {
     name: 'a cache entry is dated by the end of its read',
     scenario: 'staleness',
-    within: 20,
     violation: /^STALE: /,
     defects: () => ({ parts: { readCache: { datesByEnd: true } } }),
   },

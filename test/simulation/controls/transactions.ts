@@ -14,41 +14,39 @@ export function without(...names: readonly (keyof TransactionRules)[]): () => De
 export const transactionControls: readonly Control[] = [
   {
     name: 'a key that is only checked gets no intent',
-    ...{ scenario: 'list-append', within: 60, violation: /^dependency cycle: .*-rw .*-rw / },
+    ...{ scenario: 'list-append', violation: /^dependency cycle: .*-rw .*-rw / },
     defects: without('lockChecked'),
   },
   {
     name: "a reader ignores an intent and its transaction's record",
-    ...{ scenario: 'bank', within: 10, violation: /^wrong total/ },
+    ...{ scenario: 'bank', violation: /^wrong total/ },
     defects: without('readIntents'),
   },
   {
     name: 'an intent is dropped before the abort is recorded',
-    ...{ scenario: 'bank', within: 30, violation: /^wrong total: the final state/ },
+    ...{ scenario: 'bank', violation: /^wrong total: the final state/ },
     defects: without('recordAborts'),
   },
   {
     name: 'a commit takes a new ballot after its early prepare',
     scenario: 'bank',
-    within: 30,
     violation: /^wrong total/,
     defects: () => ({ parts: { rules: { ...consensusRules, keepEarlyBallot: false } } }),
   },
   {
     name: 'a prepare replaces a committed intent without applying it',
     scenario: 'bank',
-    within: 30,
     violation: /^wrong total/,
     defects: without('finishFirst'),
   },
   {
     name: 'a snapshot reads its keys once',
-    ...{ scenario: 'bank', within: 30, violation: /^wrong total/ },
+    ...{ scenario: 'bank', violation: /^wrong total/ },
     defects: without('readTwice'),
   },
   {
     name: 'a reader that finds no record does not confirm the intent',
-    ...{ scenario: 'list-append', within: 60, violation: /^(stale read|dependency cycle)/ },
+    ...{ scenario: 'list-append', violation: /^(stale read|dependency cycle)/ },
     defects: without('confirmIntent'),
   },
 ];

@@ -46,32 +46,32 @@ function withoutInstalledCatalogs({ repair, store }: AssembledStore) {
 export const uniqueControls: readonly Control[] = [
   {
     name: 'gateways do not share the claims on unique values',
-    ...{ scenario: 'unique-names', within: 10, violation: /^lasting duplicate name/ },
+    ...{ scenario: 'unique-names', violation: /^lasting duplicate name/ },
     defects: () => ({ link: withPrivateClaims }),
   },
   {
     name: 'a transaction reads the clock again for each wave of keys',
-    ...{ scenario: 'unique-names', within: 30, violation: /^lasting duplicate name/ },
+    ...{ scenario: 'unique-names', violation: /^lasting duplicate name/ },
     defects: without('oneTime', 'keepExpiredClaims'),
   },
   {
     name: 'a name is taken from an expired key that a slower clock still shows',
-    ...{ scenario: 'unique-names', within: 30, violation: /^duplicate name/ },
+    ...{ scenario: 'unique-names', violation: /^duplicate name/ },
     defects: without('keepExpiredClaims'),
   },
   {
     name: 'the build overlooks a row on a fallback',
-    ...{ scenario: 'unique-build', within: 20, violation: /^duplicate name.* of loose/ },
+    ...{ scenario: 'unique-build', violation: /^duplicate name.* of loose/ },
     defects: () => ({ link: withHiddenFallbackRows }),
   },
   {
     name: 'a wiped replica stores proposals before it has its catalogs',
-    ...{ scenario: 'unique-build', within: 20, violation: /^duplicate name.* of strict/ },
+    ...{ scenario: 'unique-build', violation: /^duplicate name.* of strict/ },
     defects: () => ({ store: withUncheckedProposals }),
   },
   {
     name: 'a wiped replica mints before it has its catalogs',
-    ...{ scenario: 'unique-build', within: 20, violation: /^duplicate name.* of raised/ },
+    ...{ scenario: 'unique-build', violation: /^duplicate name.* of raised/ },
     defects: () => ({ store: withoutInstalledCatalogs }),
   },
 ];

@@ -111,7 +111,6 @@ function withFixedHorizon({ store }: AssembledStore): Store {
 
 const common = {
   scenario: 'validated-reads',
-  within: 100,
   violation: /^find .* (stale value|missed)/,
 };
 

@@ -1,10 +1,18 @@
 import { checkLinearizable } from '../checkers/linearizable.ts';
-import { Client } from '../client.ts';
+import { Client, type ClientOptions } from '../client.ts';
 import type { Operation } from '../history.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';
 
 const keyspace = 'locks';
+
+export const clientOptions: ClientOptions = {
+  keyspace,
+  read: 'LINEARIZABLE',
+  write: 'LINEARIZABLE',
+  blind: true,
+  retries: 2,
+};
 
 /** Tests LINEARIZABLE with dueling proposers, lost accepts, gateway crashes and constant repair. */
 export const linearizable: Scenario = {
@@ -48,14 +56,7 @@ export async function contend(
     keys = ['k1'],
   }: { places?: readonly number[]; count?: number; keys?: readonly string[] } = {},
 ): Promise<void> {
-  const client = new Client(world, {
-    keyspace,
-    read: 'LINEARIZABLE',
-    write: 'LINEARIZABLE',
-    blind: true,
-    retries: 2,
-    ...(places ? { places } : {}),
-  });
+  const client = new Client(world, { ...clientOptions, ...(places ? { places } : {}) });
   const last = new Map<string, number | null>();
   for (let done = 0; done < count; done += 1) {
     await client.think(thinkMs);

@@ -58,6 +58,13 @@ export class AntiEntropy {
     }
   }
 
+  /** Joins one replica's cell into another's, if both respond. */
+  async copy(keyspace: Keyspace, key: string, ends: { from: string; to: string }): Promise<void> {
+    const isWanted = ({ from, toLink }: Path) => from.id === ends.from && toLink.id === ends.to;
+    const { ref } = this.#world.place(keyspace, key);
+    await this.#copy(this.#paths().find(isWanted)!, { ref, keyspace }, 600).catch(() => undefined);
+  }
+
   /** Instantly copies a replica's cells to the other owners, before it is wiped. */
   async rescue(from: Server): Promise<void> {
     const { clock } = this.#process;

@@ -1,4 +1,5 @@
 import type { Random } from '../../../src/base/runtime/random.ts';
+import { Hold, type Message, type Pattern } from './holds.ts';
 
 /** Network conditions. Probabilities apply per message and direction. */
 export interface NetworkConditions {
@@ -28,6 +29,7 @@ export class Network {
   /** The number of overlapping partitions per direction between two regions. */
   readonly #regionCuts = new Map<string, number>();
   readonly #crossingMs: number;
+  #holds: Hold[] = [];
 
   /** `crossingMs` is added to each message between regions. */
   constructor(chances: Readonly<Record<Lane, Random>>, crossingMs = 0) {
@@ -80,7 +82,20 @@ export class Network {
     return this.#blocked.size > 0 && this.#blocked.has(`${process} ${key}`);
   }
 
+  /** Keeps matching messages from arriving. A message belongs to the oldest hold that matches it. */
+  hold(pattern: Pattern): Hold {
+    const hold = new Hold(pattern);
+    this.#holds.push(hold);
+    return hold;
+  }
+
+  /** Called when a message's delay has passed. */
+  deliver(message: Message, arrive: () => void): void {
+    if (!this.#holds.some((hold) => hold.take(message, arrive))) arrive();
+  }
+
   heal(): void {
+    this.#holds = [];
     this.#blocked.clear();
     this.#cut.clear();
     this.#regionCuts.clear();

@@ -10,6 +10,7 @@ import {
 } from '../../../src/replication/replica/replica.ts';
 
 import type { Defects } from '../controls/defects.ts';
+import type { Message } from './holds.ts';
 import type { Lane, Network } from './network.ts';
 import type { Process } from './process.ts';
 import type { Rounds } from './rounds.ts';
@@ -99,11 +100,17 @@ export class Wire {
       const isLost = delayMs === undefined || network.isBlocked(name, call.key);
       this.#note('→', call, isLost ? 'lost' : '');
       if (isLost) return;
-      schedule.after(delayMs, () => this.#execute(call, { boot, resolve, reject, settle }));
+      const request = { from: name, to: this.#id, call: call.name, key: call.key };
+      this.#travel(request, delayMs, () => this.#execute(call, { boot, resolve, reject, settle }));
       if (!network.duplicates(call.lane)) return;
       const again = network.delay(name, this.#id, call.lane) ?? delayMs;
       schedule.after(delayMs + again, () => this.#executeDuplicate(call, boot));
     });
+  }
+
+  #travel(message: Message, delayMs: number, arrive: () => void): void {
+    const { network, schedule } = this.#deps;
+    schedule.after(delayMs, () => network.deliver(message, arrive));
   }
 
   #execute<T>(call: Call<T>, to: ReplyTo<T>): void {
@@ -174,10 +181,10 @@ export class Wire {
   }
 
   #respond<T>(call: Call<T>, to: ReplyTo<T>, outcome: Outcome): void {
-    const { network, schedule } = this.#deps;
-    const delayMs = network.delay(this.#id, this.#process.name, call.lane);
+    const response = { from: this.#id, to: this.#process.name, call: call.name, key: call.key };
+    const delayMs = this.#deps.network.delay(response.from, response.to, call.lane);
     if (delayMs === undefined) return this.#note('←', call, 'lost');
-    schedule.after(delayMs, () => {
+    this.#travel(response, delayMs, () => {
       if (!this.#process.alive) return;
       if ('refused' in outcome) {
         this.#reconnect();

@@ -1,9 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
-import { findCatch, scenarioNamed } from './catch.ts';
+import { catchControl, findCatch, scenarioNamed } from './catch.ts';
 import { controls } from './controls/controls.ts';
 import type { Defects } from './controls/defects.ts';
 import { withOverrides } from './controls/stores.ts';
-import { checkPin, findPin, pinKey, readPins } from './pins.ts';
 import { runScenario } from './run.ts';
 import { scenarios } from './scenarios.ts';
 
@@ -18,24 +17,20 @@ test('every scenario has a control', () => {
   expect([...covered].toSorted()).toEqual([...names].toSorted());
 });
 
-test('every control has its own pin (to update them: npm run simulate -- --pin)', () => {
-  expect(Object.keys(readPins()).toSorted()).toEqual(controls.map(pinKey).toSorted());
-});
-
-test('a stale pin fails after one run, and names the command that finds a new one', async () => {
+test('a search stops at its bound, and names the command that replays a run', async () => {
   const defects = jest.fn(() => ({}));
-  await expect(checkPin({ ...control, defects }, 1)).rejects.toThrow(
-    /^Stale pin: seed 1 .*"npm run simulate -- --pin"/,
+  await expect(catchControl({ ...control, defects }, 7, 2)).rejects.toThrow(
+    /^None of 2 seeds catches .* --scenario one-lww --control '.*' --seed 7 /,
   );
-  expect(defects).toHaveBeenCalledTimes(1);
-  await expect(checkPin(control, undefined)).rejects.toThrow('has no pinned seed');
+  expect(defects).toHaveBeenCalledTimes(2);
 });
 
-test('the search keeps a pin that works, and stops at the bound of the control', async () => {
-  const pin = readPins()[pinKey(control)];
-  expect(await findPin(control, pin)).toBe(pin);
-  const harmless = { ...control, within: 2, defects: () => ({}) };
-  await expect(findPin(harmless, undefined)).rejects.toThrow('No seed from 1 to 2 catches');
+test('a script that misses is not tried on another seed', async () => {
+  const script = jest.fn(() => Promise.resolve());
+  await expect(catchControl({ ...control, script }, 1)).rejects.toThrow(
+    'Its script does not catch',
+  );
+  expect(script).toHaveBeenCalledTimes(1);
 });
 
 test.each([
@@ -56,13 +51,14 @@ test('a run in which too little happened catches no control', () => {
   expect(findCatch(control, { violations: findings, findings })).toBeUndefined();
 });
 
-test('a seed on which the intact product fails too is reported, not pinned', async () => {
+test('a seed on which the intact product fails too is reported, not skipped', async () => {
   const check = jest
     .spyOn(scenarioNamed(control.scenario), 'check')
     .mockReturnValue(['a lost write']);
   try {
-    await expect(checkPin(control, 999)).rejects.toThrow('The intact product fails: a lost write');
-    await expect(findPin(control, 999)).rejects.toThrow('--scenario one-lww --seed 999');
+    await expect(catchControl(control, 999)).rejects.toThrow(
+      /^The intact product fails: a lost write\n.* --seed 999 --intact/,
+    );
   } finally {
     check.mockRestore();
   }
