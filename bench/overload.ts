@@ -9,7 +9,7 @@ import { secretAt } from './harness/load.ts';
 import { product } from './harness/product.ts';
 import { Pool } from './overload/pool.ts';
 import { preload, workloads } from './overload/workloads.ts';
-import type { ClientStats } from './paced-client.ts';
+import type { ClientStats } from './overload/paced-client.ts';
 
 /**
  * Measures a gateway's capacity with 64 closed-loop clients, then offers a multiple of it, whatever the responses. A
@@ -43,7 +43,10 @@ await preload(gateway.origin);
 const pool = resources.adopt(new Pool(gateway.origin, secretAt(0)), (open) => open.close());
 await pool.open(Number(options.connections));
 const light = resources.adopt(
-  fork(new URL('./paced-client.ts', import.meta.url), [new URL(gateway.origin).host, secretAt(1)]),
+  fork(new URL('./overload/paced-client.ts', import.meta.url), [
+    new URL(gateway.origin).host,
+    secretAt(1),
+  ]),
   (child) => void child.kill(),
 );
 
@@ -112,7 +115,7 @@ async function recovery(next: () => string): Promise<number> {
 }
 
 async function lightTenant(forSeconds: number): Promise<ClientStats> {
-  light.send({ perSecond: 100, forMs: forSeconds * 1_000, skipMs: 0, seed: 1 });
+  light.send({ perSecond: 100, forMs: forSeconds * 1_000, seed: 1 });
   const [stats] = (await once(light, 'message')) as [ClientStats];
   return stats;
 }

@@ -1,12 +1,5 @@
-import { runParts } from './comparison/run-parts.ts';
-import { compareCheckouts } from './transactions/checkouts.ts';
-import { compareContention, compareTransfers } from './transactions/transfers.ts';
+import { runParts } from './harness/run-parts.ts';
+import { compareContention } from './transactions/contention.ts';
 
-/**
- * Measures transfers between two accounts, with and without contention. See `runParts` for the options.
- *
- * Usage: npm run bench:transactions -- [--only transfers,contention,checkouts] [--match quorate] [--before DIRECTORY]
- *   --match: selects contenders for `transfers` and `contention`, and cases for `checkouts`.
- *   --before: compares single-key requests on this checkout and on another installed one.
- */
-await runParts({ transfers: compareTransfers, contention: compareContention }, compareCheckouts);
+// Measures contended transfers. `--match` selects contenders. The comparison's workload `transfer` has no contention.
+await runParts({ contention: compareContention });

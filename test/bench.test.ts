@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
-import { isSelected, parseFlags, usage } from '../bench/flags.ts';
+import { isSelected, parseFlags, usage } from '../bench/compare/flags.ts';
 import { keyAt, load, WrongResponsesError } from '../bench/harness/load.ts';
-import { ratiosTable } from '../bench/harness/markdown.ts';
+import { ratiosTable } from '../bench/compare/markdown.ts';
 import { workloads } from '../bench/harness/operations.ts';
 import { entryRequest } from '../bench/peers/entry-request.ts';
 

@@ -1,4 +1,4 @@
-import type { Bank } from '../transactions/banks.ts';
+import type { Bank } from '../datasets/banks.ts';
 import type { Operation } from './operations.ts';
 
 /** Options for starting a contender. */

@@ -1,11 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Cumulative CPU time of the machine and of selected processes. */
-export interface Spent {
-  readonly machineMs: number;
-  readonly ownMs: number;
-}
-
 const tickMs = 10; // USER_HZ is 100 on Linux
 
 /** Returns the machine's total CPU time: user, nice, system and interrupts. */

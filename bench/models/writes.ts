@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { valueBytes, type Options } from '../comparison/options.ts';
-import { compare, type Case } from '../comparison/rounds.ts';
+import { valueBytes, type Options } from '../harness/options.ts';
+import { compare, type Case } from './rounds.ts';
 import type { Running, Template } from '../harness/contender.ts';
 import { send } from '../harness/fill.ts';
 import { filler, keyAt, userAt } from '../harness/load.ts';
 import { post } from '../harness/post.ts';
 import { median } from '../harness/table.ts';
-import { putAll, signIn, startGateway, writerSecrets } from '../rules/application.ts';
+import { putAll, signIn, startGateway, writerSecrets } from '../datasets/setup.ts';
 
 const users = 100;
 const records = 2_000;
@@ -86,7 +86,6 @@ function updateCase(name: string, running: Running, baseline?: string): Case {
     running,
     keys: records,
     baseline: baseline && `update, ${baseline}`,
-    hasOwnCode: true,
   };
 }
 

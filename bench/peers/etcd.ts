@@ -9,7 +9,7 @@ import {
 import { filler, keyAt } from '../harness/load.ts';
 import { postJson } from '../harness/post.ts';
 import { startServer, type Server } from '../harness/process.ts';
-import { etcdBank } from '../transactions/banks.ts';
+import { etcdBank } from '../datasets/banks.ts';
 import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
 
 /** Keys have 12 characters, so a key's base64 is a prefix of its value's. */

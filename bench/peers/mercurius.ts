@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { Running } from '../harness/contender.ts';
 import { listRows } from '../harness/operations.ts';
 import { startWithStandbys } from '../harness/postgres.ts';
-import { indexedPage, indexedPut, todosSql } from '../indexes/tasks.ts';
-import { mercuriusBank } from '../transactions/banks.ts';
+import { indexedPage, indexedPut, todosSql } from '../datasets/tasks.ts';
+import { mercuriusBank } from '../datasets/banks.ts';
 import { peerOnPostgres } from './on-postgres.ts';
 import { entryRequest } from './entry-request.ts';
 
@@ -29,7 +29,7 @@ const range = {
   ),
   span: 50,
 };
-export const findTodos =
+const findTodos =
   'query Page($from: String!) { todos(status: "open", due: $from, first: 20) { key value } }';
 const operations: Running['operations'] = {
   get,

@@ -5,7 +5,7 @@ import type { Contender, Running, StartOptions } from '../harness/contender.ts';
 import { filler } from '../harness/load.ts';
 import { startPostgres, type Databases } from '../harness/postgres.ts';
 import { startServer } from '../harness/process.ts';
-import type { Bank } from '../transactions/banks.ts';
+import type { Bank } from '../datasets/banks.ts';
 import { installPeers } from './install.ts';
 
 interface PeerOptions {

@@ -1,8 +1,8 @@
 import type { Running } from '../harness/contender.ts';
 import { listRows } from '../harness/operations.ts';
-import { indexedPage, indexedPut, todosSql } from '../indexes/tasks.ts';
-import { articlesSql, postgraphileArticles } from '../models/articles.ts';
-import { boardsSql, postgraphileBoards } from '../models/boards.ts';
+import { indexedPage, indexedPut, todosSql } from '../datasets/tasks.ts';
+import { articlesSql, postgraphileArticles } from '../datasets/articles.ts';
+import { boardsSql, postgraphileBoards } from '../datasets/boards.ts';
 import { peerOnPostgres } from './on-postgres.ts';
 import { entryRequest } from './entry-request.ts';
 

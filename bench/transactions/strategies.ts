@@ -1,4 +1,4 @@
-import { sendToQuorate, type Bank, type Posting } from './banks.ts';
+import { sendToQuorate, type Bank, type Posting } from '../datasets/banks.ts';
 
 /** Makes one attempt to move 1 between two accounts. After a failure, it is called again with the same accounts. */
 export type Attempt = (from: string, to: string) => Promise<boolean>;

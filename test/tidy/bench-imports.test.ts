@@ -22,8 +22,8 @@ function exportsOf(path: string): string[] {
 }
 
 test('every name that the benchmarks import exists', () => {
-  const files = globSync('bench/{.,floor,harness,indexes,models,peers,rules,transactions}/*.ts');
-  expect(files).toEqual(expect.arrayContaining(['bench/main.ts', 'bench/floor/server.ts']));
+  const files = globSync('bench/**/*.ts', { exclude: ['**/node_modules'] });
+  expect(files).toEqual(expect.arrayContaining(['bench/main.ts', 'bench/compare/floor/server.ts']));
   expect(files.flatMap((path) => missingIn(path))).toEqual([]);
 });
 
