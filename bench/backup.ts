@@ -7,8 +7,6 @@ import { withProduct } from './harness/product.ts';
 /**
  * Takes backups while clients write. It reports how long each paused writes, and the slowest write that overlapped its
  * moment.
- *
- * Usage: node bench/backup.ts [keys] [rounds]
  */
 const [keys = 10_000, rounds = 5] = process.argv.slice(2).map(Number);
 const clients = 8;

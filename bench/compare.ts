@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync }
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { isSelected, parseFlags, usage, UsageError, type Flags } from './compare/flags.ts';
+import { isSelected, parseFlags, UsageError, type Flags } from './compare/flags.ts';
 import { floor } from './compare/floor/floor.ts';
 import { NotInstalledError, type Contender } from './harness/contender.ts';
 import { Entrant } from './compare/entrant.ts';
@@ -22,11 +22,13 @@ import { apiKeys } from './datasets/setup.ts';
 import { scale } from './compare/scale.ts';
 import { withData } from './compare/with-data.ts';
 
-// Compares Quorate with its peers. `flags.ts` has the usage.
+// Compares Quorate with its peers. `compare/flags.ts` has the usage.
 
 const flags = readFlags();
 const { options, others } = flags;
+/** Git ignores this folder. */
 const results = new URL('./results/', import.meta.url).pathname;
+mkdirSync(results, { recursive: true });
 const contenders: readonly Contender[] = [
   ...[
     product({ apiKeys }),
@@ -72,16 +74,13 @@ try {
 }
 log(`finished in ${Math.round(process.uptime())} s`);
 
-/** Exits after `--help` or a usage error. */
+/** Exits after a usage error. */
 function readFlags(): Flags {
   try {
-    const parsed = parseFlags(process.argv.slice(2));
-    if (!parsed.help) return parsed;
-    console.log(usage);
-    process.exit(0);
+    return parseFlags(process.argv.slice(2));
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    console.error(`${error.message} Run "npm run bench -- --help" for the usage.`);
+    console.error(`${error.message} Run "npm run bench -- compare --help" for the usage.`);
     process.exit(2);
   }
 }
@@ -175,7 +174,6 @@ function describe({ perSecond, ownUs, hitShare, cacheMb = 0 }: Sample): string {
 
 function report(): void {
   const summaries = summarize(samples);
-  mkdirSync(results, { recursive: true });
   const title = `Requests per second, ${options.connections} connections, medians of ${options.rounds} rounds of ${options.seconds} s, seed ${options.seed}`;
   writeFileSync(join(results, 'bench.svg'), plot(summaries, title));
   // A peer's wrong response is only reported. Quorate's fails the run.

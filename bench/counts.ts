@@ -8,14 +8,13 @@ import { systemClock } from '../src/base/runtime/clock.ts';
 import { systemRandom } from '../src/base/runtime/random.ts';
 import { withOverrides } from '../test/simulation/controls/stores.ts';
 import { openOverMemory } from '../test/support/over-memory.ts';
+import { liveHeapBytes } from './harness/live-heap.ts';
 import { keyAt } from './harness/load.ts';
 import { median } from './harness/table.ts';
 
 /**
  * Measures the memory that a count or sum holds as it advances, and the latency of a `get` meanwhile. The replicas are
  * in this process and never wait for I/O, which is the worst case for other requests.
- *
- * Usage: node --expose-gc bench/counts.ts [records]
  */
 const recordCount = Number(process.argv[2] ?? 50_000);
 const sdl = `type Like @model @index(name: "byArticle", fields: ["articleId"]) { id: ID! articleId: ID! weight: Int! }`;
@@ -77,9 +76,7 @@ async function heapGrowthKb(query): Promise<number> {
   const sampled = [Math.ceil(recordCount / 5_000), Math.ceil(recordCount / 1_000)];
   let pages = 0;
   await summarize(query, () => {
-    if (!sampled.includes(++pages)) return;
-    globalThis.gc();
-    sizes.push(process.memoryUsage().heapUsed);
+    if (sampled.includes(++pages)) sizes.push(liveHeapBytes());
   });
   return Math.round((sizes[1] - sizes[0]) / 1_024);
 }

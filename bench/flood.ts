@@ -1,8 +1,6 @@
 /**
  * Floods a gateway that has a 256 MB heap. For each flood it prints the longest tick of the event loop, the largest
  * heap, the responses, and how another tenant's reads and writes fared.
- *
- * Usage: node bench/flood.ts
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { floods, prepareFloods, startSmallGateway } from '../test/support/floods.ts';

@@ -10,8 +10,6 @@ import { withProduct } from './harness/product.ts';
  * Imports one CSV file into a model and into a plain keyspace with the same conflict policy, within a 256 MB heap. The
  * aims are 0.8 times the generic rate, and the same rate at every size. `check` is the typed import with `--dry-run`.
  * The default policy is MERGE, as for a model.
- *
- * Usage: node bench/typed-import.ts [--conflicts POLICY] [rows]...
  */
 const { values, positionals } = parseArgs({
   options: { conflicts: { type: 'string', default: 'MERGE' } },

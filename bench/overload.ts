@@ -14,9 +14,6 @@ import type { ClientStats } from './overload/paced-client.ts';
 /**
  * Measures a gateway's capacity with 64 closed-loop clients, then offers a multiple of it, whatever the responses. A
  * second tenant sends 100 gets per second from its own process. Its usual latency is measured at 0.3 times capacity.
- *
- * Usage: node bench/overload.ts [--only get,list,transaction] [--factor 3] [--seconds 12] [--connections 4000]
- *   [--profile DIRECTORY]
  */
 const { values: options } = parseArgs({
   options: {

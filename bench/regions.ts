@@ -12,8 +12,6 @@ import { median } from './harness/table.ts';
 /**
  * Measures the latency of each level in one region of three replicas, and in two such regions that are a round trip
  * apart. One client sends one request at a time, and alternates between the two clusters.
- *
- * Usage: npm run bench:regions -- [--round-trip-ms 80] [--requests 40] [--warm-up 3000]
  */
 const { values: flags } = parseArgs({
   options: {

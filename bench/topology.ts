@@ -11,9 +11,6 @@ import { defaultTimeouts } from '../test/support/timeouts.ts';
 /**
  * Measures client latency while replicas are added and removed, with two gateway processes, `fsync` on and a constant
  * open-loop request rate. Each change is compared with the baseline before it.
- *
- * Usage: npm run bench:topology -- [--from 3] [--to 4] [--keys 30000] [--rounds 2] [--seconds 20] [--reads 100]
- * [--writes 20] [--share 0.5] [--only-there]
  */
 const { values: flags } = parseArgs({
   options: {

@@ -1,15 +1,48 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
+import { benchmarks, parseCommand } from '../bench/benchmarks.ts';
 import { isSelected, parseFlags, usage } from '../bench/compare/flags.ts';
 import { keyAt, load, WrongResponsesError } from '../bench/harness/load.ts';
 import { ratiosTable } from '../bench/compare/markdown.ts';
 import { workloads } from '../bench/harness/operations.ts';
 import { entryRequest } from '../bench/peers/entry-request.ts';
+
+describe('the entry point', () => {
+  test.each([
+    [[], 'compare', []],
+    [['--before', 'backup'], 'compare', ['--before', 'backup']],
+    [['backup', '1000', '3'], 'backup', ['1000', '3']],
+  ])('%j runs %s', (all, name, args) => {
+    expect(parseCommand(all)).toEqual({ kind: 'run', name, args });
+  });
+
+  test.each([
+    [['--help'], 'help', /\n {2}backup +How long/],
+    [['bakcup'], 'refuse', /^Unknown benchmark "bakcup".*\n {2}backup +How long/s],
+    [['regions', '--help'], 'help', /bench -- regions \[--round-trip-ms/],
+  ])('%j only prints', (all, kind, text) => {
+    expect(parseCommand(all)).toEqual({ kind, text: expect.stringMatching(text) });
+  });
+
+  test('lists every script', () => {
+    const names = [...Object.keys(benchmarks), 'benchmarks', 'main'];
+    expect(globSync('*.ts', { cwd: 'bench' }).sort()).toEqual(names.map((n) => `${n}.ts`).sort());
+  });
+
+  test('has every benchmark that the manual names', () => {
+    const commands = globSync(['*.md', 'docs/**/*.md']).flatMap(
+      (path) =>
+        readFileSync(path, 'utf8').match(/(?<=npm run (?:--silent )?bench -- )[a-z]\w*/g) ?? [],
+    );
+    expect(commands).toContain('overload');
+    expect(commands.filter((name) => !(name in benchmarks))).toEqual([]);
+  });
+});
 
 describe('options', () => {
   test.each([

@@ -9,10 +9,8 @@ export const contenderNames = [
 
 const workloadNames = workloads.map(({ name }) => name);
 
-export const usage = `Usage: npm run bench -- [options]
-
-Compares Quorate with its peers. Contenders take turns in short rounds, and every response is
-verified. Only ratios within one run are meaningful. Needs wrk, and etcd for that contender.
+export const usage = `Contenders take turns in short rounds, and every response is verified. Only ratios
+within one run are meaningful. Needs wrk, and etcd for that contender.
 
   npm run bench -- --aims --before ../previous --rounds 3 --seconds 2
   npm run bench -- --only 'tasks,tasks as USER' --contenders quorate,postgraphile
@@ -72,15 +70,14 @@ const options = {
   json: toggle,
   profile: toggle,
   scale: toggle,
-  help: { ...toggle, short: 'h' },
 } as const;
 
 export type Flags = ReturnType<typeof parseFlags>;
 
-/** Reads the options of `npm run bench`. Throws `UsageError`. */
+/** Reads the options of the comparison. Throws `UsageError`. */
 export function parseFlags(args: readonly string[]) {
   const values = parse(args);
-  const { aims, quick, before, json, profile, scale, help } = values;
+  const { aims, quick, before, json, profile, scale } = values;
   const count = (flag: keyof typeof options, otherwise: number, min = 1): number => {
     const value = Number(values[flag] ?? otherwise);
     if (Number.isInteger(value) && value >= min) return value;
@@ -105,7 +102,6 @@ export function parseFlags(args: readonly string[]) {
     json,
     profile,
     scale,
-    help,
     only,
     contenders,
     workloads: chosen,

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Running } from '../harness/contender.ts';
-import { freePort, measureMemory } from './heap.ts';
+import { freePort, measureMemory } from './inspector.ts';
 import { usageOf } from '../harness/machine.ts';
 import { product, type ProductOptions } from '../harness/product.ts';
 import { subscribe } from './subscribers.ts';

@@ -19,8 +19,8 @@ export interface Template {
   readonly headers?: Readonly<Record<string, string>>;
   /**
    * Each `{{key}}` and `{{value}}` is replaced on every request. In a header, `{{secret}}` becomes the credential of
-   * the key's tenant or user. `{{user}}` becomes the name of the key's user, and `{{unique}}` a number that no other
-   * request has. `{{end}}` becomes the first key after the `span`. The keys of one request are distinct.
+   * the key's tenant or user. `{{unique}}` becomes a number that no other request has, and `{{end}}` the first key
+   * after the `span`. The keys of one request are distinct.
    */
   readonly body: string;
   /** The number of keys to draw from. Default: the workload's. */

@@ -145,9 +145,8 @@ function request()
     elseif part == 2 then out[i] = encoded(number, true)
     elseif part == 3 and secrets then out[i] = secrets[number % #secrets + 1]
     elseif part == 3 then out[i] = string.format('%s%09d', plan.secret, number % plan.tenants)
-    elseif part == 4 then out[i] = string.format('user%09d', number % #secrets)
-    elseif part == 5 then sent = sent + 1; out[i] = string.format('%012d', plan.firstFresh + sent)
-    elseif part == 6 then out[i] = encoded(number + operation.span, false)
+    elseif part == 4 then sent = sent + 1; out[i] = string.format('%012d', plan.firstFresh + sent)
+    elseif part == 5 then out[i] = encoded(number + operation.span, false)
     else out[i] = part end
   end
   return table.concat(out)

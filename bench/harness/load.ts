@@ -144,9 +144,8 @@ const gaps: Readonly<Record<string, number>> = {
   '{{key}}': 1,
   '{{value}}': 2,
   '{{secret}}': 3,
-  '{{user}}': 4,
-  '{{unique}}': 5,
-  '{{end}}': 6,
+  '{{unique}}': 4,
+  '{{end}}': 5,
 };
 
 /** Returns the raw request. Keys and values have fixed lengths, so Content-Length is constant. */
@@ -154,7 +153,6 @@ function wire({ path, headers, body }: Template, running: Running, valueBytes: n
   const encoded = (text: string): string =>
     running.encoding === 'base64' ? Buffer.from(text).toString('base64') : text;
   const filled = body
-    .replaceAll('{{user}}', userAt(0))
     .replaceAll('{{unique}}', '0'.repeat(uniqueLength))
     .replaceAll(/\{\{(?:key|end)\}\}/g, encoded(keyAt(0)))
     .replaceAll('{{value}}', encoded(keyAt(0) + filler(valueBytes)));

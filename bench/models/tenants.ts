@@ -1,6 +1,4 @@
 import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { getIntrospectionQuery, parse } from 'graphql';
 import { compileSchema } from '../../src/api/compiler/compile-schema.ts';
 import { createExecutableSchema } from '../../src/api/graphql/schema.ts';
@@ -10,6 +8,7 @@ import {
 } from '../../src/api/graphql/tenant-schemas/schema-cache.ts';
 import type { TenantSchema } from '../../src/api/graphql/tenant-schemas/tenant-schema.ts';
 import type { PushedSchema } from '../../src/data/schemas/pushes/schema-records.ts';
+import { liveHeapBytes } from '../harness/live-heap.ts';
 import { median } from '../harness/table.ts';
 
 const tenants = 1_000;
@@ -36,7 +35,7 @@ export async function measureTenants(): Promise<void> {
   console.table(Object.fromEntries(rows));
   const record = recordOf(models);
   const cache = new SchemaCache(defaultSchemaCacheBytes, cacheOptions);
-  const before = heapBytes();
+  const before = liveHeapBytes();
   const progress = new Map<string, object>();
   const times: number[] = [];
   for (let count = 1; count <= tenants; count += 1) {
@@ -46,7 +45,7 @@ export async function measureTenants(): Promise<void> {
     const names = Array.from({ length: count }, (_, index) => `tenant-${index + 1}`);
     progress.set(`${count} tenants`, {
       cached: names.filter((name) => cache.lastPushed(name)).length,
-      'heap MiB': Math.round((heapBytes() - before) / mebibyte),
+      'heap MiB': Math.round((liveHeapBytes() - before) / mebibyte),
       'estimate MiB': Math.round(cache.bytes / mebibyte),
       'cold CPU ms, mean': round(times.reduce((sum, time) => sum + time) / times.length),
       'cold CPU ms, median': round(median(times.splice(0))),
@@ -64,11 +63,11 @@ function measureOne(modelCount: number): object {
   for (const name of names) load(warmUp, name, record); // warms up the code
   const built = new Map<string, TenantSchema>();
   const step = (label: string, work: (name: string) => unknown) => {
-    const [heap, estimate] = [heapBytes(), cache.bytes];
+    const [heap, estimate] = [liveHeapBytes(), cache.bytes];
     const time = median(names.map((name) => cpuMs(() => work(name))));
     return {
       [`${label} CPU ms`]: round(time),
-      [`${label} KiB`]: Math.round((heapBytes() - heap) / sampleSize / 1_024),
+      [`${label} KiB`]: Math.round((liveHeapBytes() - heap) / sampleSize / 1_024),
       [`${label} estimate`]: Math.round((cache.bytes - estimate) / sampleSize / 1_024),
     };
   };
@@ -104,12 +103,6 @@ function recordOf(modelCount: number): string {
   const result = compileSchema(sdl, base);
   if ('problems' in result) throw new Error(JSON.stringify(result.problems));
   return JSON.stringify({ version: 1, sdl, compiled: result.compiled });
-}
-
-function heapBytes(): number {
-  setFlagsFromString('--expose-gc');
-  (runInNewContext('gc') as () => void)();
-  return process.memoryUsage().heapUsed;
 }
 
 function cpuMs(work: () => unknown): number {

@@ -11,7 +11,7 @@ import {
 import type { PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
 import { isShared } from '../models/extend-sharing.ts';
 
-// Heap bytes on 64-bit V8, rounded up. `npm run bench:models` compares the estimate with the heap.
+// Heap bytes on 64-bit V8, rounded up. `npm run bench -- models` compares the estimate with the heap.
 const bytesPerMember = 240;
 const bytesPerRoleMember = 230;
 const bytesPerCharacter = 2;
