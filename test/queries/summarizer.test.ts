@@ -2,7 +2,7 @@ import { maxGroups, Summarizer } from '../../src/data/queries/summarizer.ts';
 
 const shape = { name: 'T', objects: {}, fields: [{ name: 'name', isCaseInsensitive: true }] };
 
-function summarize(request, records, hold = () => {}) {
+function summarize(request, records, hold = () => true) {
   const full = { aggregates: [], groupLists: [{ byKey: 'ASC' }], ...request };
   const summarizer = new Summarizer(shape, full, { maxCandidates: 2_000, hold });
   for (const values of records) summarizer.add({ id: 'id', values });
@@ -60,7 +60,10 @@ test('reports the text that its groups hold, in keys and in extremes', () => {
   const heldFor = (...records) => {
     let held = 0;
     const request = { groupBy: [['tag']], aggregates: [{ operator: 'max', path: ['text'] }] };
-    summarize(request, records, (bytes) => (held += bytes));
+    summarize(request, records, (bytes) => {
+      held += bytes;
+      return true;
+    });
     return held;
   };
   const [small, long] = [{ tag: '', text: 'a' }, 'b'.repeat(10_001)];

@@ -1,23 +1,5 @@
 import { randomScale } from '../../security/access/store/index-scan-limit.ts';
-import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Random } from '../../base/runtime/random.ts';
-
-/** Ends the reads of a call. It becomes a short page or LIMIT_EXCEEDED. */
-export class Exhausted extends Error {
-  /** Sentences that name the indexes to add. */
-  readonly advice = new Set<string>();
-  readonly resource: 'records' | 'memory';
-
-  constructor(resource: Exhausted['resource'] = 'records') {
-    super(`the query has used up its ${resource}`);
-    this.resource = resource;
-  }
-}
-
-/** Charges memory to a field, or frees some if `bytes` is negative. Throws `Exhausted` or OVERLOADED. */
-export function hold(memory: Workspace, bytes: number): void {
-  if (!memory.resize(bytes)) throw new Exhausted('memory');
-}
 
 /** Quotas are charged for each thousand records, at the rate of a USER's long scans. */
 const [chargedRecords, costPerCharge] = [1_000, 250];
@@ -64,9 +46,9 @@ export class ScanBudget {
     if (charges > 0) this.#options.charge?.(charges * costPerCharge);
   }
 
-  /** See `ConsistencyOptions.onScanned`. It interrupts a call only well beyond the limit, so that most can finish. */
-  readonly onScanned = (rows: number): void => {
+  /** Counts rows, including hidden ones. Returns false only well beyond the limit, so that most calls can finish. */
+  pass(rows: number): boolean {
     this.#rows += rows;
-    if (this.#rows >= 2 * this.#maxRows) throw new Exhausted();
-  };
+    return this.#rows < 2 * this.#maxRows;
+  }
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { badInput } from '../../base/errors.ts';
 import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Caller, Tokens } from '../../data/service/store.ts';
+import { isStop, type Stop } from './stops.ts';
 
 export interface Position {
   /** The place in the order. Cursors that clients hold contain this name. */
@@ -52,8 +53,8 @@ export class QueryCursors {
   async open(
     token: string,
     field: 'after' | 'before',
-    readKey: (id: string) => Promise<SortKey | undefined>,
-  ): Promise<Position> {
+    readKey: (id: string) => Promise<SortKey | Stop | undefined>,
+  ): Promise<Position | Stop> {
     const text = this.#store.openQueryCursor(this.#caller, this.#scope(), token);
     if (text === undefined)
       throw badInput(
@@ -63,6 +64,7 @@ export class QueryCursors {
     const payload = JSON.parse(text) as Payload;
     if ('mark' in payload) return payload;
     const mark = await readKey(payload.id);
+    if (isStop(mark)) return mark;
     if (mark && digestOf(mark) === payload.digest) return { mark };
     throw badInput(
       `The record at the cursor in "${field}" has changed, and its sort values were too long for a cursor (limit ${maxPayloadBytes} bytes). Start again without a cursor.`,

@@ -26,10 +26,11 @@ import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { decodedBytes } from './decode-values.ts';
-import { Exhausted, hold, type ScanBudget } from './budget.ts';
-import { lengthOf, type QueryReads } from './reads.ts';
+import type { ScanBudget } from './budget.ts';
+import { lengthOf, meterOf, type Batch, type QueryReads } from './reads.ts';
 import { toRow } from './rows.ts';
 import { OpenScan } from './scan.ts';
+import { isStop, mapUntilStop, outOfMemory, outOfRecords, withAdvice, type Stop } from './stops.ts';
 
 export interface PlanReport {
   readonly model: string;
@@ -56,20 +57,20 @@ export interface Examined {
   isMatch: boolean | undefined;
 }
 
-/** A planned query and the consumer of its matches. */
+/** A planned query and the consumer of its matches. A consumer that returns a stop ends the reads of all tasks. */
 export interface Task extends Planned {
   /** Set if the task needs only IDs. It is the part of a record that each one counts as. */
   readonly keyWeight?: number | undefined;
   /** Required with `keyWeight`. Takes the matches that the store returned as bare keys. */
-  addKeys?(keys: readonly string[]): void;
+  addKeys?(keys: readonly string[]): Stop | undefined;
   /** Returns the scans to read next, or none if the task is finished. */
   next(): readonly OpenScan[];
   /** The size of a scan's first read. Default: a share of one call. */
   readonly firstSize?: number | undefined;
   /** Takes a match. Those of one scan arrive in its order. */
-  add(record: Examined): void;
+  add(record: Examined): Stop | undefined;
   /** Called after the matches of a batch, with its last record, which need not match. */
-  endBatch?(scan: OpenScan, last: Examined | undefined): void;
+  endBatch?(scan: OpenScan, last: Examined | undefined): Stop | undefined;
 }
 
 export interface ExecutionDeps {
@@ -90,6 +91,11 @@ interface Step {
   readonly size: number;
 }
 
+interface StepResult extends Step {
+  readonly batch: Batch;
+  readonly records: readonly Examined[];
+}
+
 /** The rows that one store call asks for, and the part of the field's memory that they may take. */
 const [rowsPerCall, memoryPerCall] = [5_000, 1 / 2];
 /** The approximate memory of an entry without its values, and of a scan. */
@@ -104,8 +110,6 @@ interface ReadScope {
   readonly isRelated: boolean;
   readonly report: PlanReport;
 }
-
-class CallTooLarge extends Error {}
 
 /** Runs the tasks of one field, and the queries that their relations need. */
 export class Execution {
@@ -124,7 +128,7 @@ export class Execution {
     model: Model,
     queries: readonly Planned['query'][],
     order: Planned['order'],
-  ): Promise<readonly Planned[]> {
+  ): Promise<readonly Planned[] | Stop> {
     const { models, budget, memory, clock, indexesOf } = this.#deps;
     const indexes = await indexesOf(model);
     const finding = mapInSlices(clock, queries, (query) => ({
@@ -132,50 +136,60 @@ export class Execution {
       leading: leadingRelations(models, model, query.filter),
     }));
     const led: Planned['query'][] = [];
-    for (const { query, leading } of finding instanceof Promise ? await finding : finding)
-      led.push(leading.length > 0 ? await this.#lead(model, query, leading) : query);
-    return mapInSlices(clock, led, (query) => {
+    for (const { query, leading } of finding instanceof Promise ? await finding : finding) {
+      const one = leading.length > 0 ? await this.#lead(model, query, leading) : query;
+      if (isStop(one)) return one;
+      led.push(one);
+    }
+    return mapUntilStop(clock, led, (query): Planned | Stop => {
       const plan = planQuery(model, query, { indexes, order });
       if (plan.scans.length > 1) {
         // An empty range takes work too.
         budget.spend(plan.scans.length - 1);
-        if (budget.left <= 0) throw new Exhausted();
-        hold(memory, scanBytes * plan.scans.length);
+        if (budget.left <= 0) return outOfRecords;
+        if (!memory.resize(scanBytes * plan.scans.length)) return outOfMemory;
       }
       return { query, plan, order };
     });
   }
 
   /** Reads records that a task has examined before, and returns those that still match. */
-  async readAgain(model: Model, task: Task, keys: readonly string[]): Promise<readonly Examined[]> {
+  async readAgain(
+    model: Model,
+    task: Task,
+    keys: readonly string[],
+  ): Promise<readonly Examined[] | Stop> {
     const { reads, clock, memory } = this.#deps;
-    const meter = { add: (bytes: number) => hold(memory, 2 * bytes) };
+    const meter = meterOf((bytes) => memory.resize(bytes));
     const context = { model, isRelated: false, omitValues: false, meter };
-    const [batch] = await reads.read([{ kind: 'keys', keys }], context);
-    const records = await mapInSlices(clock, batch?.edges ?? [], ({ entry }) =>
+    const batches = await reads.read([{ kind: 'keys', keys }], context);
+    if (isStop(batches)) return batches;
+    const records = await mapInSlices(clock, batches[0]?.edges ?? [], ({ entry }) =>
       examine(model, task, entry),
     );
-    await this.#decideRelations(model, [{ task, records }]);
-    return records.filter(({ isMatch }) => isMatch);
+    const stop = await this.#decideRelations(model, [{ task, records }]);
+    return stop ?? records.filter(({ isMatch }) => isMatch);
   }
 
-  /** Reads until no task wants more. Throws `Exhausted`, which leaves each task at the end of a batch. */
-  async run(model: Model, tasks: readonly Task[], isRelated = false): Promise<void> {
+  /** Reads until no task wants more, or until a stop, which leaves each task at the end of a batch. */
+  async run(model: Model, tasks: readonly Task[], isRelated = false): Promise<Stop | undefined> {
     const [first] = tasks;
-    if (!first) return;
+    if (!first) return undefined;
     const report = this.#reportOf(model, first);
-    try {
-      for (let steps = this.#stepsOf(tasks); steps.length > 0; steps = this.#stepsOf(tasks)) {
-        for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
-          if (this.#deps.budget.left <= 0) throw new Exhausted();
-          if (!(await this.#read(model, call, { isRelated, report }))) break;
-        }
+    for (let steps = this.#stepsOf(tasks); steps.length > 0; steps = this.#stepsOf(tasks)) {
+      for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
+        const canRead = this.#deps.budget.left > 0;
+        const outcome = canRead
+          ? await this.#read(model, call, { isRelated, report })
+          : outOfRecords;
+        if (outcome === 'tooLarge') break;
+        if (!outcome) continue;
+        return report.advice
+          ? withAdvice(outcome, `Add ${report.advice} to ${model.name}.`)
+          : outcome;
       }
-    } catch (error) {
-      if (error instanceof Exhausted && report.advice)
-        error.advice.add(`Add ${report.advice} to ${model.name}.`);
-      throw error;
     }
+    return undefined;
   }
 
   /** Reads grow, so that a filter that rejects most records needs few round trips. */
@@ -196,49 +210,58 @@ export class Execution {
     });
   }
 
-  /** Returns false if the records were too large to hold together. Later calls then ask for fewer. */
-  async #read(model: Model, steps: readonly Step[], scope: ReadScope): Promise<boolean> {
+  /** Returns `tooLarge` if the records were too large to hold together. Later calls then ask for fewer. */
+  async #read(
+    model: Model,
+    steps: readonly Step[],
+    scope: ReadScope,
+  ): Promise<Stop | 'tooLarge' | undefined> {
     const { memory } = this.#deps;
     const rows = steps.reduce((sum, { size }) => sum + size, 0);
+    const maxBytes = rows > 1 ? memoryPerCall * memory.maxBytes : Infinity;
     let heldBytes = 0;
-    const holdBatch = (bytes: number): void => {
-      if (rows > 1 && heldBytes + bytes > memoryPerCall * memory.maxBytes) throw new CallTooLarge();
-      if (!memory.resize(bytes)) throw rows > 1 ? new CallTooLarge() : new Exhausted('memory');
+    const hold = (bytes: number): boolean => {
+      if (heldBytes + bytes > maxBytes || !memory.resize(bytes)) return false;
       heldBytes += bytes;
+      return true;
     };
     try {
-      await this.#examine(model, steps, { ...scope, holdBatch });
-      return true;
-    } catch (error) {
-      if (!(error instanceof CallTooLarge)) throw error;
+      const results = await this.#examine(model, steps, { ...scope, hold });
+      if (!isStop(results)) return await this.#deliver(model, results);
+      if (results.stop !== 'memory' || rows <= 1) return results;
       this.#rowsPerCall = Math.ceil(rows / 4);
-      return false;
+      return 'tooLarge';
     } finally {
       memory.resize(-heldBytes);
     }
   }
 
-  /** Reads one batch for each step, and passes it to its task. No task gets any if `holdBatch` throws. */
+  /** Reads and examines one batch for each step. It changes no task, so the steps can be read again. */
   async #examine(
     model: Model,
     steps: readonly Step[],
-    { isRelated, report, holdBatch }: ReadScope & { holdBatch: (bytes: number) => void },
-  ): Promise<void> {
+    { isRelated, report, hold }: ReadScope & { hold: (bytes: number) => boolean },
+  ): Promise<readonly StepResult[] | Stop> {
     const { reads, budget, clock } = this.#deps;
     const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
-    const meter = { add: (bytes: number) => holdBatch(2 * bytes) };
+    const meter = meterOf(hold);
     const requests = steps.map(({ scan, size }) => scan.nextRead(size));
     const batches = await reads.read(requests, { model, isRelated, omitValues, meter });
-    const results = [];
+    if (isStop(batches)) return batches;
+    const results: StepResult[] = [];
     for (const [at, step] of steps.entries()) {
       const batch = batches[at];
       if (!batch) throw new Error('a read has no result');
-      const examining = mapInSlices(clock, step.scan.entriesOf(batch), (entry) => {
-        const record = examine(model, step.task, entry);
-        holdBatch(record.bytes - 2 * valueBytes(entry.cell));
-        return record;
-      });
+      const examining = mapUntilStop(
+        clock,
+        step.scan.entriesOf(batch),
+        (entry): Examined | Stop => {
+          const record = examine(model, step.task, entry);
+          return hold(record.bytes - 2 * valueBytes(entry.cell)) ? record : outOfMemory;
+        },
+      );
       const records = examining instanceof Promise ? await examining : examining;
+      if (isStop(records)) return records;
       const pause = reads.pause();
       if (pause) await pause;
       results.push({ ...step, batch, records });
@@ -248,25 +271,33 @@ export class Execution {
       budget.spend(count, task.keyWeight);
       report.examined += count;
     }
-    if (results.some(({ records }) => records.some(({ isMatch }) => isMatch === undefined)))
-      await this.#decideRelations(model, results);
+    return results;
+  }
+
+  /** Passes each batch to its task. */
+  async #deliver(model: Model, results: readonly StepResult[]): Promise<Stop | undefined> {
+    if (results.some(({ records }) => records.some(({ isMatch }) => isMatch === undefined))) {
+      const stop = await this.#decideRelations(model, results);
+      if (stop) return stop;
+    }
     const deliveries = results.flatMap(({ task, scan, size, batch, records }) => [
       ...records.filter(({ isMatch }) => isMatch).map((record) => () => task.add(record)),
       () => {
         scan.advance(batch, size);
-        task.endBatch?.(scan, records.at(-1));
-        if (batch.bareKeys) task.addKeys?.(batch.bareKeys);
+        const stop = task.endBatch?.(scan, records.at(-1));
+        return stop ?? (batch.bareKeys && task.addKeys?.(batch.bareKeys));
       },
     ]);
-    const delivering = mapInSlices(clock, deliveries, (deliver) => deliver());
-    if (delivering instanceof Promise) await delivering;
+    const delivering = mapUntilStop(this.#deps.clock, deliveries, (deliver) => deliver());
+    const outcome = delivering instanceof Promise ? await delivering : delivering;
+    return isStop(outcome) ? outcome : undefined;
   }
 
   /** Checks one relation at a time, for all records that are still undecided. */
   async #decideRelations(
     model: Model,
     results: readonly { task: Task; records: readonly Examined[] }[],
-  ): Promise<void> {
+  ): Promise<Stop | undefined> {
     let open = results.flatMap(({ task, records }) =>
       records
         .filter(({ isMatch }) => isMatch === undefined)
@@ -278,7 +309,8 @@ export class Execution {
     )) {
       const join = joinOf(this.#deps.models, model, related);
       const ids = open.flatMap(({ record }) => idsIn(record.row, join.own));
-      await this.#checkIds(related, join, ids);
+      const stop = await this.#checkIds(related, join, ids);
+      if (stop) return stop;
       joins.set(related, join);
       await mapInSlices(this.#deps.clock, open, ({ record, filter }) => {
         record.isMatch = matches(filter, record.row, (one) => {
@@ -288,32 +320,41 @@ export class Execution {
       });
       open = open.filter(({ record }) => record.isMatch === undefined);
     }
+    return undefined;
   }
 
-  async #checkIds(related: RelatedFilter, join: Join, all: readonly string[]): Promise<void> {
+  async #checkIds(
+    related: RelatedFilter,
+    join: Join,
+    all: readonly string[],
+  ): Promise<Stop | undefined> {
     const { target, theirs } = join;
     const verdicts = this.#verdicts.get(related) ?? new Map<string, boolean>();
     this.#verdicts.set(related, verdicts);
     const ids = [...new Set(all)].filter((id) => !verdicts.has(id));
-    if (ids.length === 0) return;
-    if (ids.length > this.#deps.budget.left) throw new Exhausted();
-    for (const id of ids) hold(this.#deps.memory, memberBytes(id));
+    if (ids.length === 0) return undefined;
+    if (ids.length > this.#deps.budget.left) return outOfRecords;
+    for (const id of ids) if (!this.#deps.memory.resize(memberBytes(id))) return outOfMemory;
     // A `@belongsTo` reads all its keys in one query. A `@hasMany` has one for each parent, which ends at a match.
     const isByKey = theirs === idColumn;
     const queries = (isByKey ? [ids] : ids.map((id) => [id])).map((some) => {
       const filter: Filter = { kind: 'and', filters: [withIds(theirs, some), related.filter] };
       return { filter, order: [] };
     });
+    const plans = await this.plan(target, queries, 'ignored');
+    if (isStop(plans)) return plans;
     const found = new Set<string>();
-    const tasks = (await this.plan(target, queries, 'ignored')).map((planned, at): Task => {
+    const tasks = plans.map((planned, at): Task => {
       const parent = isByKey ? undefined : ids[at];
-      const task = forEachMatch(planned, (row) => found.add(parent ?? row.id));
+      const task = forEachMatch(planned, (row) => void found.add(parent ?? row.id));
       if (parent === undefined) return { ...task, firstSize: maxBatchSize };
       const firstSize = planned.plan.scans.every(({ isExact }) => isExact) ? 1 : minFirstSize;
       return { ...task, firstSize, next: () => (found.has(parent) ? [] : task.next()) };
     });
-    await this.run(target, tasks, true);
+    const stop = await this.run(target, tasks, true);
+    if (stop) return stop;
     for (const id of ids) verdicts.set(id, found.has(id));
+    return undefined;
   }
 
   /** Replaces relations with the IDs that satisfy them, unless there are too many. */
@@ -321,22 +362,25 @@ export class Execution {
     model: Model,
     query: Planned['query'],
     leading: readonly RelatedFilter[],
-  ): Promise<Planned['query']> {
+  ): Promise<Planned['query'] | Stop> {
     const replacements = new Map<Filter, Filter>();
     for (const related of leading) {
       const { target, own, theirs } = joinOf(this.#deps.models, model, related);
       const maxIds = own === idColumn ? leadingLimits.records : leadingLimits.ranges;
       const maxRecords = Math.min(leadingLimits.records, this.#deps.budget.left / 4);
-      const [planned] = await this.plan(target, [{ filter: related.filter, order: [] }], 'ignored');
+      const plans = await this.plan(target, [{ filter: related.filter, order: [] }], 'ignored');
+      if (isStop(plans)) return plans;
+      const [planned] = plans;
       if (!planned) return query;
       const ids = new Set<string>();
-      const task = forEachMatch(planned, (row) => {
+      const task = forEachMatch(planned, (row): undefined => {
         for (const id of idsIn(row, theirs)) ids.add(id);
       });
       const isTooWide = (): boolean => ids.size > maxIds || countOf(task.scans) >= maxRecords;
       const firstSize = Math.ceil(Math.min(maxFirstSize, maxRecords));
       const next = () => (isTooWide() ? [] : task.next());
-      await this.run(target, [{ ...task, firstSize, next }], true);
+      const stop = await this.run(target, [{ ...task, firstSize, next }], true);
+      if (stop) return stop;
       if (task.next().length > 0 || ids.size > maxIds) return query;
       replacements.set(related, withIds(own, [...ids]));
     }
@@ -364,14 +408,14 @@ export class Execution {
 /** Returns a task that reads all its scans to their end. A record that two of them list is passed twice. */
 export function forEachMatch(
   planned: Planned,
-  use: (row: Row) => unknown,
+  use: (row: Row) => Stop | undefined,
 ): Task & { scans: readonly OpenScan[] } {
   const scans = planned.plan.scans.map((scan) => new OpenScan(scan));
   return {
     ...planned,
     scans,
     next: () => scans.filter(({ isDone }) => !isDone),
-    add: ({ row }) => void use(row),
+    add: ({ row }) => use(row),
   };
 }
 

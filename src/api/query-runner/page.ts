@@ -6,10 +6,10 @@ import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import { shownBytesOf } from '../../data/service/records/shown-size.ts';
 import type { Entry, Page } from '../../data/service/store.ts';
-import { hold } from './budget.ts';
 import { digestOf, type Position, type QueryCursors } from './cursors.ts';
 import { countOf, type Examined, type Planned, type Task } from './execution.ts';
 import { OpenScan } from './scan.ts';
+import { outOfMemory, type Stop } from './stops.ts';
 
 /** The state that the pages of one field share. `start` and `end` are in the order of filling. */
 export interface PageRequest {
@@ -82,7 +82,7 @@ export class PageTask implements Task {
     return this.#unfinished().flatMap(([scan, { frontier }]) => (isNeeded(frontier) ? scan : []));
   }
 
-  add({ entry, row, bytes: contentBytes }: Examined): void {
+  add({ entry, row, bytes: contentBytes }: Examined): undefined {
     const { order, start, end } = this.#request;
     const key = order.keyOf(row);
     if (start && order.compare(key, start.mark) <= 0) return;
@@ -91,7 +91,7 @@ export class PageTask implements Task {
     this.#collector.add({ id: row.id, key, bytes, content: entry, contentBytes });
   }
 
-  endBatch(scan: OpenScan, last: Examined | undefined): void {
+  endBatch(scan: OpenScan, last: Examined | undefined): Stop | undefined {
     const { order, size, held, memory } = this.#request;
     const before = this.#progress.get(scan);
     if (last && before) {
@@ -105,9 +105,10 @@ export class PageTask implements Task {
     if (held.bytes + this.#collector.heldBytes - this.#heldBytes > size.bytes)
       this.#collector.shed();
     const change = this.#collector.heldBytes - this.#heldBytes;
-    hold(memory, change);
+    if (!memory.resize(change)) return outOfMemory;
     held.bytes += change;
     this.#heldBytes += change;
+    return undefined;
   }
 
   /** The records on the page of which only the sort keys were kept. */

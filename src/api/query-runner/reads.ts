@@ -20,10 +20,19 @@ import type {
   ConsistencyOptions,
   Entry,
   Page,
+  ResponseSizeMeter,
   Store,
   StoreResult,
 } from '../../data/service/store.ts';
 import type { ScanBudget } from './budget.ts';
+import {
+  isStop,
+  outOfMemory,
+  outOfRecords,
+  type Exhausted,
+  type IndexUnavailable,
+  type Stop,
+} from './stops.ts';
 
 export interface ReadDeps {
   readonly store: Store;
@@ -50,20 +59,27 @@ export interface ReadContext {
   readonly isRelated: boolean;
   /** True for a count, which needs only keys. */
   readonly omitValues: boolean;
-  /** Counts the bytes that these reads hold. */
-  readonly meter?: ConsistencyOptions['responseSize'];
+  /** Counts the bytes that these reads hold. See `meterOf`. */
+  readonly meter?: ResponseSizeMeter;
 }
 
-/** An index that cannot be read now. The query starts again without it. */
-export class IndexUnavailable extends Error {
-  readonly model: string;
-  readonly index: string;
+/** A callback can end a store call only by throwing. This carries its reason through the store, back to `read`. */
+class Interruption extends Error {
+  readonly reason: Exhausted;
 
-  constructor(model: string, index: string) {
-    super(`the index ${index} of ${model} is unavailable`);
-    this.model = model;
-    this.index = index;
+  constructor(reason: Exhausted) {
+    super(`the query has used up its ${reason.stop}`);
+    this.reason = reason;
   }
+}
+
+/** Passes the memory of each value to `hold`, at two bytes for each character, and stops the read if it refuses. */
+export function meterOf(hold: (bytes: number) => boolean): ResponseSizeMeter {
+  return {
+    add(bytes) {
+      if (!hold(2 * bytes)) throw new Interruption(outOfMemory);
+    },
+  };
 }
 
 /** After this many rows, a query's pages would only push more useful ones out of the read cache. */
@@ -104,22 +120,28 @@ export class QueryReads {
   }
 
   /** Returns one batch for each read. All reads of one index take one call, and so do all keys. */
-  async read(reads: readonly Read[], context: ReadContext): Promise<readonly Batch[]> {
+  async read(reads: readonly Read[], context: ReadContext): Promise<readonly Batch[] | Stop> {
     const batches = new Map<Read, Batch | undefined>();
-    const finds = reads.filter((read) => read.kind === 'index');
-    for (const [index, group] of Map.groupBy(finds, (read) => read.index)) {
-      const queries = group.map(({ args }) => args);
-      const pages = await this.#find(index, queries, context);
-      group.forEach((read, at) => batches.set(read, pages[at]));
+    try {
+      const finds = reads.filter((read) => read.kind === 'index');
+      for (const [index, group] of Map.groupBy(finds, (read) => read.index)) {
+        const queries = group.map(({ args }) => args);
+        const pages = await this.#find(index, queries, context);
+        if (isStop(pages)) return pages;
+        group.forEach((read, at) => batches.set(read, pages[at]));
+      }
+      const gets = reads.filter((read) => read.kind === 'keys');
+      const entries = gets.length > 0 ? await this.#get(gets, context) : undefined;
+      for (const read of gets) {
+        const found = read.keys.flatMap((key) => entries?.get(key) ?? []);
+        batches.set(read, { ...emptyBatch, edges: found.map((entry) => ({ entry, cursor: '' })) });
+      }
+      for (const read of reads)
+        if (read.kind === 'range') batches.set(read, await this.#range(read.args, context));
+    } catch (error) {
+      if (error instanceof Interruption) return error.reason;
+      throw error;
     }
-    const gets = reads.filter((read) => read.kind === 'keys');
-    const entries = gets.length > 0 ? await this.#get(gets, context) : undefined;
-    for (const read of gets) {
-      const found = read.keys.flatMap((key) => entries?.get(key) ?? []);
-      batches.set(read, { ...emptyBatch, edges: found.map((entry) => ({ entry, cursor: '' })) });
-    }
-    for (const read of reads)
-      if (read.kind === 'range') batches.set(read, await this.#range(read.args, context));
     const results = reads.map((read) => batches.get(read) ?? emptyBatch);
     for (const { edges, bareKeys = [] } of results)
       this.#rows += edges.length + bareKeyWeight * bareKeys.length;
@@ -127,9 +149,11 @@ export class QueryReads {
   }
 
   /** Returns the receipt and session of all reads. If there was none, an empty one checks the options and gives both. */
-  async finish(model: Model): Promise<StoreResult> {
+  async finish(model: Model): Promise<StoreResult | Stop> {
     const context = { model, isRelated: false, omitValues: false };
-    if (!this.#receipt) await this.#range({ from: '', to: '' }, context);
+    const empty: Read = { kind: 'range', args: { from: '', to: '' } };
+    const outcome = this.#receipt ? undefined : await this.read([empty], context);
+    if (isStop(outcome)) return outcome;
     if (!this.#receipt) throw new Error('an empty range was denied');
     return { receipt: this.#receipt, session: this.#latest.session ?? '' };
   }
@@ -145,7 +169,7 @@ export class QueryReads {
     index: string,
     queries: readonly IndexQuery[],
     context: ReadContext,
-  ): Promise<readonly Batch[]> {
+  ): Promise<readonly Batch[] | IndexUnavailable> {
     const { store, caller } = this.#deps;
     const keyspace = context.model.name;
     const options = this.#optionsFor(context);
@@ -160,7 +184,8 @@ export class QueryReads {
       return result.pages;
     } catch (error) {
       if (context.isRelated && isDenial(error)) return [];
-      throw isIndexProblem(error) ? new IndexUnavailable(keyspace, index) : error;
+      if (isIndexProblem(error)) return { stop: 'index', model: keyspace, index };
+      throw error;
     }
   }
 
@@ -224,11 +249,15 @@ export class QueryReads {
       omitValues,
       allowsBareKeys: omitValues,
       responseSize: meter,
-      onScanned: this.#budget.onScanned,
+      onScanned: this.#onScanned,
       bypassesCache: this.#rows >= maxCachedRows || base.bypassesCache,
     };
     return base.timeoutMs === undefined ? options : withTimeLeft(options, leftMs);
   }
+
+  readonly #onScanned = (rows: number): void => {
+    if (!this.#budget.pass(rows)) throw new Interruption(outOfRecords);
+  };
 
   #record<Result extends StoreResult>(result: Result): Result {
     this.#latest = result;

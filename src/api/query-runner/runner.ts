@@ -20,12 +20,21 @@ import { checkInteger, checkPage } from '../../data/service/request/validation.t
 import type { ConsistencyOptions, RangeResult, StoreResult } from '../../data/service/store.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
 import type { Principal } from '../../security/tenancy/principal.ts';
-import { Exhausted, hold, ScanBudget } from './budget.ts';
+import { ScanBudget } from './budget.ts';
 import { QueryCursors } from './cursors.ts';
 import { Execution, forEachMatch, type Planned, type PlanReport, type Task } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
-import { IndexUnavailable, QueryReads, type ReadDeps } from './reads.ts';
+import { QueryReads, type ReadDeps } from './reads.ts';
 import { toRow } from './rows.ts';
+import {
+  isStop,
+  outOfMemory,
+  outOfRecords,
+  withAdvice,
+  type Exhausted,
+  type IndexUnavailable,
+  type Stop,
+} from './stops.ts';
 
 export interface QueryRunnerDeps extends ReadDeps {
   readonly caller: Principal;
@@ -106,12 +115,12 @@ interface Run {
   readonly indexes: readonly ModelIndex[];
 }
 
-/** Runs `work`, and runs it again without each index that turns out to be unavailable. */
+/** Runs `work`, and runs it again without each index that turns out to be unavailable. Throws LIMIT_EXCEEDED. */
 async function attempt<Result>(
   { deps, budget, plans }: Operation,
   queries: readonly Query[],
   options: ConsistencyOptions,
-  work: (run: Run) => Promise<readonly Result[]>,
+  work: (run: Run) => Promise<readonly Result[] | Stop>,
 ): Promise<readonly Result[]> {
   const { store, caller, models } = deps;
   const [first] = queries;
@@ -142,12 +151,20 @@ async function attempt<Result>(
       report: (plan) => plans.push(plan),
     });
     try {
-      return await work({ deps, budget, memory, model, reads, execution, stored, indexes });
-    } catch (error) {
-      if (error instanceof Exhausted)
-        throw limitError({ ...deps, memory }, model, error, unavailable);
-      if (!(error instanceof IndexUnavailable)) throw error;
-      unavailable.push(error);
+      const outcome = await work({
+        deps,
+        budget,
+        memory,
+        model,
+        reads,
+        execution,
+        stored,
+        indexes,
+      });
+      if (!isStop(outcome)) return outcome;
+      if (outcome.stop !== 'index')
+        throw limitError({ ...deps, memory }, model, outcome, unavailable);
+      unavailable.push(outcome);
     } finally {
       memory.release();
     }
@@ -180,34 +197,36 @@ async function readPages(
   run: Run,
   queries: readonly Query[],
   args: Parameters<QueryRunner['pages']>[1],
-): Promise<readonly RangeResult[]> {
+): Promise<readonly RangeResult[] | Stop> {
   const { deps, model, execution, reads } = run;
   const request = await toPageRequest(run, queries[0]?.order ?? [], args);
+  if (isStop(request)) return request;
   const planned = await execution.plan(model, queries, 'preferred');
+  if (isStop(planned)) return planned;
   // A sort suits a small selection. For a large one, a wider scan that is already in order does less work.
   const maxSorted = Math.ceil(deps.maxScannedRecords / 10);
   const inOrder = planned.map((one) => orderedAlternative(run, one));
   let tasks = planned.map((one, at) => new PageTask(one, request, inOrder[at] && maxSorted));
-  let exhausted: Exhausted | undefined;
-  try {
-    await execution.run(model, tasks);
-    if (tasks.some(({ hasGivenUp }) => hasGivenUp)) {
-      tasks = tasks.map((task, at) =>
-        task.hasGivenUp ? new PageTask(inOrder[at] ?? task, request) : task,
-      );
-      await execution.run(model, tasks);
-    }
-  } catch (error) {
-    if (!(error instanceof Exhausted)) throw error;
-    exhausted = error;
+  let stop = await execution.run(model, tasks);
+  if (!stop && tasks.some(({ hasGivenUp }) => hasGivenUp)) {
+    tasks = tasks.map((task, at) =>
+      task.hasGivenUp ? new PageTask(inOrder[at] ?? task, request) : task,
+    );
+    stop = await execution.run(model, tasks);
   }
+  // After any other stop, the pages may be able to end early.
+  if (stop?.stop === 'index') return stop;
   for (const task of tasks) {
     const { shedIds } = task;
-    if (shedIds.length > 0) task.restore(await execution.readAgain(model, task, shedIds));
+    if (shedIds.length === 0) continue;
+    const records = await execution.readAgain(model, task, shedIds);
+    if (isStop(records)) return records;
+    task.restore(records);
   }
   const pages = tasks.map((task) => task.result());
-  if (!pages.every((page) => page !== undefined)) throw exhausted ?? new Exhausted();
+  if (!pages.every((page) => page !== undefined)) return stop ?? outOfRecords;
   const shared = await reads.finish(model);
+  if (isStop(shared)) return shared;
   return pages.map((page) => Object.assign(page, shared));
 }
 
@@ -225,20 +244,23 @@ async function toPageRequest(
   { deps, model, reads, stored, memory }: Run,
   fields: Query['order'],
   args: Parameters<QueryRunner['pages']>[1],
-): Promise<PageRequest> {
+): Promise<PageRequest | Stop> {
   const { limit, reverse } = checkPage(args.first, args.last);
   const offset = checkInteger('offset', args.offset, { min: 0, max: deps.maxScannedRecords }) ?? 0;
   const order = new SortOrder(fields, reverse);
   const cursors = new QueryCursors(deps.store, deps.caller, model.name, order);
   const readKey = async (id: string) => {
     const context = { model, isRelated: false, omitValues: false };
-    const [batch] = await reads.read([{ kind: 'keys', keys: [id] }], context);
-    const entry = batch?.edges[0]?.entry;
+    const batches = await reads.read([{ kind: 'keys', keys: [id] }], context);
+    if (isStop(batches)) return batches;
+    const entry = batches[0]?.edges[0]?.entry;
     return entry && order.keyOf(toRow(model.shape, entry));
   };
   const { after, before } = args;
   const lower = after === undefined ? undefined : await cursors.open(after, 'after', readKey);
+  if (isStop(lower)) return lower;
   const upper = before === undefined ? undefined : await cursors.open(before, 'before', readKey);
+  if (isStop(upper)) return upper;
   return {
     order,
     cursors,
@@ -257,59 +279,73 @@ async function toPageRequest(
 const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
 
 async function readSummaries(
-  { deps, model, execution, reads, budget, memory }: Run,
+  run: Run,
   queries: readonly Query[],
   request: SummaryRequest,
-): Promise<readonly SummaryResult[]> {
-  const isCount = request.aggregates.length === 0 && !request.groupBy;
-  const limits = {
-    maxCandidates: deps.maxScannedRecords,
-    hold: (bytes: number) => hold(memory, bytes),
-  };
-  const parts = (await execution.plan(model, queries, 'ignored')).map((planned) => {
-    const { scans } = planned.plan;
-    const summarizer = new Summarizer(model.shape, request, limits);
-    // Otherwise a record can be in two scans, or move ahead of one.
-    const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
-    const isNew = (id: string): boolean => {
-      if (!seen || seen.has(id)) return !seen;
-      hold(memory, memberBytes(id));
-      seen.add(detached(id));
-      return true;
-    };
-    const all = forEachMatch(planned, (row) => {
-      if (!isNew(row.id)) return;
-      const groups = summarizer.add(row);
-      if (groups < 2) return;
-      budget.spend(groups - 1);
-      if (budget.left >= 0) return;
-      const exhausted = new Exhausted();
-      exhausted.advice.add('A record counts once for each of its groups, so narrow "where".');
-      throw exhausted;
-    });
-    const needsValues = !isCount || scans.some(({ isExact }) => !isExact);
-    const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
-    const addKeys = (keys: readonly string[]): void =>
-      summarizer.addCount((seen ? keys.filter(isNew) : keys).length);
-    const task: Task = needsValues ? all : { ...all, keyWeight, addKeys };
-    return { task, summarizer };
-  });
-  await execution.run(
-    model,
-    parts.map(({ task }) => task),
-  );
+): Promise<readonly SummaryResult[] | Stop> {
+  const { deps, model, execution, reads } = run;
+  const planned = await execution.plan(model, queries, 'ignored');
+  if (isStop(planned)) return planned;
+  const parts = planned.map((one) => startSummary(run, one, request));
+  const tasks = parts.map(({ task }) => task);
+  const stop = await execution.run(model, tasks);
+  if (stop) return stop;
   const shared = await reads.finish(model);
+  if (isStop(shared)) return shared;
   return mapInSlices(deps.clock, parts, ({ summarizer }) => ({
     ...summarizer.result(),
     ...shared,
   }));
 }
 
+function startSummary(
+  { deps, model, budget, memory }: Run,
+  planned: Planned,
+  request: SummaryRequest,
+): { task: Task; summarizer: Summarizer } {
+  const { scans } = planned.plan;
+  const summarizer = new Summarizer(model.shape, request, {
+    maxCandidates: deps.maxScannedRecords,
+    hold: (bytes) => memory.resize(bytes),
+  });
+  // Otherwise a record can be in two scans, or move ahead of one.
+  const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
+  const remember = (id: string): boolean => {
+    if (seen && !memory.resize(memberBytes(id))) return false;
+    seen?.add(detached(id));
+    return true;
+  };
+  const all = forEachMatch(planned, (row) => {
+    if (seen?.has(row.id)) return undefined;
+    const groups = remember(row.id) ? summarizer.add(row) : undefined;
+    if (groups === undefined) return outOfMemory;
+    if (groups < 2) return undefined;
+    budget.spend(groups - 1);
+    if (budget.left >= 0) return undefined;
+    return withAdvice(
+      outOfRecords,
+      'A record counts once for each of its groups, so narrow "where".',
+    );
+  });
+  const isCount = request.aggregates.length === 0 && !request.groupBy;
+  if (!isCount || scans.some(({ isExact }) => !isExact)) return { task: all, summarizer };
+  const addKeys = (keys: readonly string[]): Stop | undefined => {
+    for (const key of keys) {
+      if (seen?.has(key)) continue;
+      if (!remember(key)) return outOfMemory;
+      summarizer.addCount(1);
+    }
+    return undefined;
+  };
+  const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
+  return { task: { ...all, keyWeight, addKeys }, summarizer };
+}
+
 /** The message has no counts, because a USER may see it. */
 function limitError(
   { maxScannedRecords, memory }: QueryRunnerDeps & Pick<Run, 'memory'>,
   { name }: Model,
-  { resource, advice }: Exhausted,
+  { stop: resource, advice }: Exhausted,
   unavailable: readonly IndexUnavailable[],
 ): StoreError {
   const limit = resource === 'records' ? maxScannedRecords : memory.maxBytes;

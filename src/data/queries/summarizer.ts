@@ -25,8 +25,8 @@ const [groupBytes, accumulatorBytes] = [400, 300];
 export interface SummarizerLimits {
   /** The number of groups to choose from, if every list has `first`. */
   readonly maxCandidates: number;
-  /** Receives each change in the memory that the summary holds, and may throw to refuse it. */
-  readonly hold: (bytes: number) => void;
+  /** Receives each change in the memory that the summary holds, and returns false to refuse it. */
+  readonly hold: (bytes: number) => boolean;
 }
 
 interface OpenGroup {
@@ -55,17 +55,21 @@ export class Summarizer {
     this.#listsAll = request.groupLists?.some(({ first }) => first === undefined) ?? false;
   }
 
-  /** Returns the number of groups that the record is in. Throws LIMIT_EXCEEDED if there are too many. */
-  add(row: Row): number {
+  /**
+   * Returns the number of groups that the record is in, or undefined if memory was refused, which leaves the summary
+   * incomplete. Throws LIMIT_EXCEEDED if there are too many groups.
+   */
+  add(row: Row): number | undefined {
     this.#total.add(row);
     const keys = this.#keysOf(row);
     for (const key of keys) {
       const folded = key.map((value, at) => comparable(value, this.#collations[at]));
       const id = JSON.stringify(folded);
       const group = this.#groups.get(id) ?? this.#startGroup(id, folded, key);
+      if (!group) return undefined;
       // Of several spellings, a group shows the lowest.
       if (compareKeys(key, group.key) < 0) group.key = key;
-      this.#limits.hold(group.totals.add(row));
+      if (!this.#limits.hold(group.totals.add(row))) return undefined;
     }
     return keys.length;
   }
@@ -90,10 +94,11 @@ export class Summarizer {
     return { ...this.#total.result(), groupLists };
   }
 
-  #startGroup(id: string, folded: SortKey, key: SortKey): OpenGroup {
+  #startGroup(id: string, folded: SortKey, key: SortKey): OpenGroup | undefined {
     const { aggregates } = this.#request;
     this.#checkGroups(this.#groups.size + 1);
-    this.#limits.hold(groupBytes + 2 * id.length + accumulatorBytes * aggregates.length);
+    const bytes = groupBytes + 2 * id.length + accumulatorBytes * aggregates.length;
+    if (!this.#limits.hold(bytes)) return undefined;
     const group = { folded, key, totals: new Totals(this.#shape, aggregates) };
     this.#groups.set(id, group);
     return group;

@@ -1,0 +1,50 @@
+/** The reasons why a query stops without a result. Each step returns them, and only `runner.ts` makes one an error. */
+import { repeatInSlices, type SliceClock } from '../../base/runtime/time-slices.ts';
+
+export type Stop = Exhausted | IndexUnavailable;
+
+/** Ends the reads of a field. It becomes a short page or LIMIT_EXCEEDED. */
+export interface Exhausted {
+  readonly stop: 'records' | 'memory';
+  /** Sentences that name a remedy, such as an index to add. */
+  readonly advice: readonly string[];
+}
+
+/** An index that cannot be read now. The query starts again without it. */
+export interface IndexUnavailable {
+  readonly stop: 'index';
+  readonly model: string;
+  readonly index: string;
+}
+
+export const outOfRecords: Exhausted = { stop: 'records', advice: [] };
+export const outOfMemory: Exhausted = { stop: 'memory', advice: [] };
+
+export function isStop(outcome: object | undefined): outcome is Stop {
+  return outcome !== undefined && 'stop' in outcome;
+}
+
+export function withAdvice(stop: Stop, sentence: string): Stop {
+  if (stop.stop === 'index' || stop.advice.includes(sentence)) return stop;
+  return { ...stop, advice: [...stop.advice, sentence] };
+}
+
+/** Like `mapInSlices`, but ends at the first stop, and returns that. */
+export function mapUntilStop<Item, Result extends object | undefined>(
+  clock: SliceClock,
+  items: readonly Item[],
+  transform: (item: Item) => Result | Stop,
+): Result[] | Stop | Promise<Result[] | Stop> {
+  const done: Result[] = [];
+  let stop: Stop | undefined;
+  const waiting = repeatInSlices(
+    clock,
+    () => stop !== undefined || done.length === items.length,
+    () => {
+      const outcome = transform(items[done.length] as Item);
+      if (isStop(outcome)) stop = outcome;
+      else done.push(outcome);
+    },
+  );
+  return waiting ? waiting.then(() => stop ?? done) : (stop ?? done);
+}
