@@ -1,7 +1,17 @@
 import { consensusRules } from '../../../src/replication/paxos/proposer.ts';
-import { lostWithoutRetag, repairPastPromise } from '../scripts/paxos.ts';
+import {
+  acceptOnEndedPromise,
+  forgottenAccept,
+  lostWithoutRetag,
+  refusalOnCachedValue,
+  refusalOnHalfAccepted,
+  repairPastPromise,
+  replacedByLostProposal,
+} from '../scripts/paxos.ts';
 import type { Script } from '../scripts/stage.ts';
 import type { Process } from '../world/process.ts';
+import { lateMint, mintOnNewDisk } from '../scripts/minting.ts';
+import { fencedWriteReturns, readDuringResolution } from '../scripts/resolving.ts';
 import type { Defects } from './defects.ts';
 import { forgetfulFeed, losingFeed, reorderingFeed, unsteadyFeed } from './feeds.ts';
 import {
@@ -127,6 +137,7 @@ export const controls: readonly Control[] = [
   {
     name: 'statements act after their deadline',
     scenario: 'one-siblings',
+    script: lateMint,
     defects: () => ({ replica: (options) => new ZombieReplica(options) }),
   },
   {
@@ -147,10 +158,10 @@ export const controls: readonly Control[] = [
   {
     name: 'a replica does not check in whose name a dot is minted',
     scenario: 'one-siblings',
+    script: mintOnNewDisk,
     defects: () => ({
       replica: (options) => new AnyNameReplica(options),
       unnoticed: true,
-      wipes: true,
     }),
   },
   {
@@ -262,12 +273,14 @@ export const controls: readonly Control[] = [
   {
     name: 'a refused compare-and-set does not finish its round',
     scenario: 'linearizable',
+    script: refusalOnHalfAccepted,
     defects: () => ({ parts: { rules: { ...consensusRules, acceptOnDisagreement: false } } }),
   },
   {
     name: 'amnesia: a wiped replica takes part at once',
     scenario: 'linearizable',
-    defects: () => ({ unnoticed: true, wipes: true }),
+    script: forgottenAccept,
+    defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a lost disk, or an older copy, is not noticed',
@@ -282,11 +295,13 @@ export const controls: readonly Control[] = [
   {
     name: 'an accept goes through although another proposer was met since',
     scenario: 'linearizable-alone',
+    script: acceptOnEndedPromise,
     defects: () => ({ replica: (options) => new ObligingReplica(options) }),
   },
   {
     name: 'a refusal is answered on a promise that came with an accept',
     scenario: 'linearizable-alone',
+    script: refusalOnCachedValue,
     defects: () => ({ parts: { rules: { ...consensusRules, prepareForNoOp: false } } }),
   },
   {
@@ -312,6 +327,7 @@ export const controls: readonly Control[] = [
   {
     name: 'a proposal removes what it has read before it is chosen',
     scenario: 'mixed',
+    script: replacedByLostProposal,
     // Hints would mask the defect.
     defects: () => ({
       link: (link) => new HastyAccepts(link),
@@ -321,6 +337,7 @@ export const controls: readonly Control[] = [
   {
     name: 'a fence is not looked at by reads',
     scenario: 'resolve',
+    script: fencedWriteReturns,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new UnsettledReads(link, ['fenced']) : link,
@@ -336,6 +353,7 @@ export const controls: readonly Control[] = [
   {
     name: 'a read does not look whether what it shows is doubted',
     scenario: 'resolve',
+    script: readDuringResolution,
     defects: () => ({
       link: (link, { process }) =>
         isGateway(process) ? new UnsettledReads(link, ['doubted', 'condemned']) : link,
@@ -344,6 +362,7 @@ export const controls: readonly Control[] = [
   {
     name: 'what a fenced write had replaced is not brought back',
     scenario: 'resolve',
+    script: fencedWriteReturns,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnrenewedLink(link) : link),
     }),
@@ -356,6 +375,7 @@ export const controls: readonly Control[] = [
   {
     name: 'a fence leaves the stamp of what stands as it is',
     scenario: 'resolve-newest',
+    script: fencedWriteReturns,
     defects: () => ({
       link: (link, { process }) => (isGateway(process) ? new UnstampedFences(link) : link),
     }),

@@ -2,6 +2,12 @@ import { consensusRules, type ConsensusRules } from '../../../src/replication/pa
 import { isReservation } from '../../../src/replication/paxos/reservation.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { Replica, StoredCell, SwapRequest } from '../../../src/replication/replica/replica.ts';
+import {
+  acceptOfOldTerm,
+  acceptOfOldTermAfterSwitch,
+  unorderedAccept,
+} from '../scripts/leaders.ts';
+import { forgottenAccept } from '../scripts/paxos.ts';
 import type { Control } from './controls.ts';
 import { LyingLogs } from './settlement-links.ts';
 import { believingFollowers, believingLeaders } from './stores.ts';
@@ -30,6 +36,7 @@ export const leaderControls: readonly Control[] = [
   {
     name: 'a write of an old term is accepted',
     scenario: 'leader',
+    script: acceptOfOldTerm,
     defects: () => ({ replica: (options) => new LoyalReplica(options) }),
   },
   {
@@ -45,6 +52,7 @@ export const leaderControls: readonly Control[] = [
   {
     name: 'followers are sent what the leader has not ordered',
     scenario: 'leader',
+    script: unorderedAccept,
     defects: without('leaderFirst'),
   },
   {
@@ -55,11 +63,13 @@ export const leaderControls: readonly Control[] = [
   {
     name: 'a lost disk, or an older copy, is not noticed',
     scenario: 'leader-disks',
+    script: forgottenAccept,
     defects: () => ({ unnoticed: true }),
   },
   {
     name: 'a write of an old term is accepted',
     scenario: 'leader-switched',
+    script: acceptOfOldTermAfterSwitch,
     defects: () => ({ replica: (options) => new LoyalReplica(options) }),
   },
   {

@@ -1,6 +1,8 @@
 import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { Cell } from '../../../src/replication/causality/cell.ts';
 import { Client, type ClientOptions } from '../client.ts';
 import type { AntiEntropy } from '../world/anti-entropy.ts';
+import { Disks } from '../world/disks.ts';
 import type { Hold, Pattern } from '../world/holds.ts';
 import type { Moves } from '../world/moves.ts';
 import type { Server } from '../world/server.ts';
@@ -43,6 +45,17 @@ export class Stage {
 
   server(name: string): Server {
     return this.world.servers.find(({ id }) => id === name)!;
+  }
+
+  /** Returns what a replica stores now, without a message. */
+  cell(replica: string, keyspace: string, key: string): Cell | undefined {
+    const { tenant, storageName } = this.keyspace(keyspace);
+    return this.server(replica).replica.snapshot().get([tenant, storageName, key].join('\0'))?.cell;
+  }
+
+  /** Gives a replica an empty disk. Behind a proxy, its callers keep their connections. */
+  wipe(name: string, { behindProxy = false } = {}): void {
+    new Disks(this.world).lose(this.server(name), behindProxy);
   }
 
   /** Keeps matching messages in the network. Those that still wait when the script ends are lost. */
