@@ -417,7 +417,7 @@ export type Role =
  * Queries omit OBJECT, LIST and NOT_A_LIST. They find the other keys by reading each of them.
  */
 export type SkipReason =
-  /** An earlier release stored a string with a lone surrogate. */
+  /** A string has a lone surrogate. New writes do not cause this. */
   | 'INVALID_STRING'
   /** A field without `*` holds a list, or a list element is itself a list. */
   | 'LIST'
@@ -425,9 +425,9 @@ export type SkipReason =
   | 'NOT_A_LIST'
   /** A field holds an object. */
   | 'OBJECT'
-  /** An earlier release stored values of over 1024 bytes, or a number with an exponent over 4999. */
+  /** The values have over 1024 bytes, or an exponent over 4999. New writes do not cause this. */
   | 'TOO_LONG'
-  /** A list has over 1000 elements, or over 100 if the values are long or from an earlier release. */
+  /** A list has over 1000 elements, or over 100 if the values are long. */
   | 'TOO_MANY_ELEMENTS';
 
 /** The stage of a topology change. */
