@@ -151,6 +151,28 @@ export class Client {
     );
   }
 
+  /** Reads a key with `get`. Unlike `read`, it leaves nothing to chance. */
+  get(key: string): Promise<Operation | undefined> {
+    const { keyspace, read: level } = this.options;
+    return this.#perform({ op: 'read', key, level }, (store, options) =>
+      store.get(this.caller, { keyspace, key }, options),
+    );
+  }
+
+  /** Reads a key in one `getMany` with the others. */
+  readAmong(key: string, others: readonly string[]): Promise<Operation | undefined> {
+    const { keyspace, read: level } = this.options;
+    return this.#perform({ op: 'read', key, level, via: 'getMany' }, async (store, options) => {
+      const keys = [...others, key];
+      const { entries, receipt, session } = await store.getMany(
+        this.caller,
+        { keyspace, keys },
+        options,
+      );
+      return { entry: entries.at(-1)!, receipt, session };
+    });
+  }
+
   /** Returns a key's entry on a page. A key that is not on the page counts as absent. */
   #entryOn({ edges, receipt, session }: RangeResult, key: string): EntryResult {
     const { keyspace: name } = this.options;

@@ -4,6 +4,7 @@ import type {
   CellRef,
   SwapRequest,
 } from '../../../src/replication/replica/replica.ts';
+import { attemptReturns } from '../scripts/retries.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { PassingLink } from './links.ts';
@@ -30,6 +31,7 @@ export const attemptControls: readonly Control[] = [
   {
     name: 'the record of a write does not tell of its attempts',
     scenario: 'retried',
+    script: attemptReturns,
     defects: () => rewritingCells(withoutAttempts),
   },
   {

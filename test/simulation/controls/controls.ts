@@ -12,6 +12,7 @@ import type { Script } from '../scripts/stage.ts';
 import type { Process } from '../world/process.ts';
 import { lateMint, mintOnNewDisk } from '../scripts/minting.ts';
 import { fencedWriteReturns, readDuringResolution } from '../scripts/resolving.ts';
+import { readAfterUnlistedVersion, readOfSecondDependency } from '../scripts/sessions.ts';
 import type { Defects } from './defects.ts';
 import { forgetfulFeed, losingFeed, reorderingFeed, unsteadyFeed } from './feeds.ts';
 import {
@@ -236,6 +237,7 @@ export const controls: readonly Control[] = [
   {
     name: 'what a token lists of a key is taken for all that was seen of it',
     scenario: 'session-bulk',
+    script: readAfterUnlistedVersion,
     defects: () => ({ store: withWholeTokens }),
   },
   {
@@ -251,6 +253,7 @@ export const controls: readonly Control[] = [
   {
     name: 'dependency list truncated to one',
     scenario: 'causal',
+    script: readOfSecondDependency,
     defects: () => ({ link: (link) => new TruncatingLink(link, 1) }),
   },
   {

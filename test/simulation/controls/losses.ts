@@ -8,6 +8,8 @@ import { parseWriteName } from '../../../src/replication/causality/write-id.ts';
 import type { Store } from '../../../src/data/service/store.ts';
 import { resolveOrFence } from '../../../src/replication/coordinator/unknown-outcome/resolve.ts';
 import { StoreError } from '../../../src/base/errors.ts';
+import { attemptReturnsLate } from '../scripts/retries.ts';
+import { resolveWithoutOnlyCopy } from '../scripts/resolving.ts';
 import type { Control } from './controls.ts';
 import { rewritingCells } from './attempts.ts';
 import { withOverrides } from './stores.ts';
@@ -42,6 +44,7 @@ export const lossControls: readonly Control[] = [
   {
     name: 'idempotency records expire without a confirmation',
     scenario: 'retried-late',
+    script: attemptReturnsLate,
     defects: () => rewritingCells(confirmedBlindly),
   },
   {
@@ -57,6 +60,7 @@ export const lossControls: readonly Control[] = [
   {
     name: 'an acknowledged write is fenced',
     scenario: 'resolve-safely',
+    script: resolveWithoutOnlyCopy,
     defects: () => ({ store: fencingIn('values') }),
   },
   {

@@ -25,13 +25,20 @@ export const resolveSafely: Scenario = {
 async function work(writer: Writer): Promise<void> {
   for (let done = 0; done < 10 && writer.world.admit(); done += 1) {
     await writer.think(30);
-    await writeAndResolve(writer, writer.pick(['values', 'documents']));
+    await writeAndResolve(
+      writer,
+      writer.pick(['values', 'documents']),
+      `m${writer.world.newValue()}`,
+    );
   }
 }
 
-async function writeAndResolve(writer: Writer, keyspace: string): Promise<void> {
+export async function writeAndResolve(
+  writer: Writer,
+  keyspace: string,
+  name: string,
+): Promise<void> {
   const { world } = writer;
-  const name = `m${world.newValue()}`;
   const isDocument = keyspace === 'documents';
   const at = { keyspace, key: isDocument ? 'shared' : name };
   const put = { ...at, value: JSON.stringify({ [name]: 1 }) };

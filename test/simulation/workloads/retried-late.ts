@@ -3,7 +3,18 @@ import type { World } from '../world/world.ts';
 import { caller, Expectations, finalValues, Writer } from './writer.ts';
 
 const expectations = new Expectations();
-const jumpMs = 16 * 60_000;
+
+/** What the clients do in each round, and to which key. */
+export const activities = [
+  { at: { keyspace: 'documents', key: 'counts' }, run: count },
+  { at: { keyspace: 'documents', key: 'members' }, run: remove },
+  { at: { keyspace: 'values', key: 'k' }, run: erase },
+];
+
+/** Advances the gateways' clocks past the time in which a record answers retries. */
+export function letTimePass(world: World): void {
+  for (const { process } of world.gateways) process.skewMs += 16 * 60_000;
+}
 
 /** The first attempt of a retried write returns after its record has become too old to answer retries. */
 export const retriedLate: Scenario = {
@@ -20,11 +31,11 @@ export const retriedLate: Scenario = {
     await world.createKeyspace('t', 'documents', { conflicts: 'MERGE' });
   },
   async clients(world) {
-    const [counter, remover, deleter] = [1, 2, 3].map(() => new Writer(world));
+    const writers = activities.map(() => new Writer(world));
     for (let round = 0; round < 14 && world.admit(); round += 1) {
-      await Promise.all([count(counter!, round), remove(remover!, round), erase(deleter!, round)]);
+      await Promise.all(activities.map(({ run }, index) => run(writers[index]!, round)));
       // Between rounds, so that every retry comes within the promised time.
-      for (const { process } of world.gateways) process.skewMs += jumpMs;
+      letTimePass(world);
     }
   },
   check: expectations.violations,

@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts';
 const keyspace = 'shelves';
 const keys = ['k1', 'k2'];
 /** These keys are too long to fit in a token together. */
-const bulk = ['a', 'b', 'c', 'd', 'e'].map((name) => name.padEnd(1_000, 'x'));
+export const bulk = ['a', 'b', 'c', 'd', 'e'].map((name) => name.padEnd(1_000, 'x'));
 
 /** Sessions alternate between single keys and bulk requests whose keys a token cannot list. */
 export const sessionBulk: Scenario = {
