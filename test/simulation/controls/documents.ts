@@ -5,6 +5,7 @@ import type {
   SwapRequest,
   SwapResult,
 } from '../../../src/replication/replica/replica.ts';
+import { voteAfterMissedReset } from '../scripts/documents.ts';
 import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 
@@ -34,6 +35,7 @@ export const documentControls: readonly Control[] = [
   {
     name: 'a reset drops totals, and does not say what it had seen of them',
     scenario: 'merging',
+    script: voteAfterMissedReset,
     defects: () => ({ link: (link) => new ForgettingParts(link, 'taken') }),
   },
   {

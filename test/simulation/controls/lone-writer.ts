@@ -1,5 +1,6 @@
 import type { AssembledStore } from '../../../src/app/assembly/store.ts';
 import type { Store } from '../../../src/data/service/store.ts';
+import { setAfterMissedAdd } from '../scripts/documents.ts';
 import type { Control } from './controls.ts';
 import { ForgettingParts } from './documents.ts';
 import { withOverrides } from './stores.ts';
@@ -24,6 +25,7 @@ export const loneWriterControls: readonly Control[] = [
   {
     name: 'set and add do not read first',
     scenario: 'lone-writer',
+    script: setAfterMissedAdd,
     violation: /but its writer saved/,
     defects: () => ({ store: withBlindUpdates }),
   },

@@ -17,6 +17,8 @@ export const attemptReturns: Script = async (stage) => {
 /** The first attempt returns after later writes have made its record too old to answer a retry. */
 export const attemptReturnsLate: Script = async (stage) => {
   const writer = new Writer(stage.world);
+  // A hint would bring A the record before it expires.
+  stage.hold({ call: 'putHint' });
   for (const { at, run } of activities) {
     const { reconnectA } = await strand(stage, at, () => run(writer, 0));
     for (const round of [1, 2]) {

@@ -67,7 +67,7 @@ function chooseOperation(client: Client): Operation {
   return isPut ? { kind: 'rearrange', choices } : { kind: 'update', edits, hasKey: false };
 }
 
-async function perform(
+export async function perform(
   { caller, world }: Client,
   store: Store,
   document: Document,

@@ -71,7 +71,7 @@ async function edit(world: World): Promise<void> {
 }
 
 /** Sends one change and returns whether it was acknowledged. */
-async function change(
+export async function change(
   client: Client,
   args: Pick<Change, 'key' | 'does' | 'element'>,
   edit: Omit<Edit, 'value'> & { readonly value?: string },
