@@ -4,13 +4,19 @@ import { TombstoneReaper } from '../../../src/replication/repair/anti-entropy/to
 import type { CollectOptions } from '../../../src/replication/replica/digest-source.ts';
 import type { CellRef } from '../../../src/replication/replica/replica.ts';
 import type { TopologyRecord } from '../../../src/data/topology/record.ts';
+import { twoOutages } from '../scripts/fallbacks.ts';
+import {
+  choiceBeforeMove,
+  deletionDuringMove,
+  disjointPairs,
+  writeByOldTopology,
+  writeMissedByCopy,
+} from '../scripts/moves.ts';
+import { commitAfterMove, lateMover, roundAcrossMove } from '../scripts/stalls.ts';
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import { PassingLink } from './links.ts';
 import { UnawareReplica } from './replicas.ts';
-
-/** For defects that few seeds show. The cache has no part in them, and its polls would change which seeds do. */
-const withoutCache = { readCache: { maxBytes: 0 } };
 
 /** Never raises the fence, so writes routed by an older topology still succeed. */
 class UnfencedLink extends PassingLink {
@@ -118,16 +124,19 @@ export const movingControls: readonly Control[] = [
   {
     name: 'replicas take what an older topology has placed',
     scenario: 'quorum-moving',
+    script: writeByOldTopology,
     defects: () => ({ link: (link) => new UnfencedLink(link) }),
   },
   {
     name: 'a key in two places is read and written as if it were in one',
     scenario: 'quorum-moving',
+    script: disjointPairs,
     defects: () => ({ store: withSingleQuorum }),
   },
   {
     name: 'a row that was emptied goes on under its old name',
     scenario: 'outages-moving',
+    script: twoOutages,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
@@ -138,21 +147,25 @@ export const movingControls: readonly Control[] = [
   {
     name: 'what was written while the new replicas were filled is not brought to them',
     scenario: 'quorum-moving',
-    defects: () => ({ store: withoutComparing, parts: withoutCache }),
+    script: writeMissedByCopy,
+    defects: () => ({ store: withoutComparing }),
   },
   {
     name: 'closing a replica does not wait for the writes under way',
     scenario: 'stalls-moving',
+    script: commitAfterMove,
     defects: () => ({ closesAtOnce: true }),
   },
   {
     name: 'a round takes its promises along into a later topology',
     scenario: 'stalls-moving',
+    script: roundAcrossMove,
     defects: () => ({ store: withLatestPlacement }),
   },
   {
     name: 'a mover that comes late empties a row that has come back',
     scenario: 'stalls-moving',
+    script: lateMover,
     defects: () => ({ link: (link) => new EpochlessCollectLink(link) }),
   },
   {
@@ -163,8 +176,9 @@ export const movingControls: readonly Control[] = [
   {
     name: 'deletions are forgotten by the old place alone',
     scenario: 'repair-moving',
-    defects: () => ({ store: withEarlyReaping, parts: withoutCache }),
+    script: deletionDuringMove,
+    defects: () => ({ store: withEarlyReaping }),
   },
-  skipCopyControl('linearizable-moving'),
+  { ...skipCopyControl('linearizable-moving'), script: choiceBeforeMove },
   skipCopyControl('range-moving'),
 ];

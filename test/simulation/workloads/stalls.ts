@@ -1,4 +1,4 @@
-import { Client } from '../client.ts';
+import { Client, type ClientOptions } from '../client.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';
 import { contend, linearizable } from './linearizable.ts';
@@ -8,10 +8,16 @@ const keyspace = 'locks';
 /** Enough keys that a whole move can happen between two operations on one key. */
 const keys = ['k1', 'k2', 'k3', 'k4', 'k5', 'k6'];
 /** Keys written only once, so a row that returns to a replica is identical to the one that left. */
-const resting = ['r1', 'r2', 'r3', 'r4'];
+export const resting = ['r1', 'r2', 'r3', 'r4'];
 
-const clientOf = (world: World): Client =>
-  new Client(world, { keyspace, read: 'LINEARIZABLE', write: 'LINEARIZABLE', blind: true });
+export const clientOptions: ClientOptions = {
+  keyspace,
+  read: 'LINEARIZABLE',
+  write: 'LINEARIZABLE',
+  blind: true,
+};
+
+const clientOf = (world: World): Client => new Client(world, clientOptions);
 
 /** Reads each write back immediately, because the handover soon repairs a write that the copy missed. */
 async function readBack(world: World, key: string): Promise<void> {

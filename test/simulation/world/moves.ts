@@ -1,4 +1,9 @@
-import { seatOf, type Member } from '../../../src/replication/placement/membership.ts';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  seatOf,
+  type Member,
+  type MoveStage,
+} from '../../../src/replication/placement/membership.ts';
 import type { Random } from '../../../src/base/runtime/random.ts';
 import { freeSeat } from '../../../src/data/topology/plan.ts';
 import {
@@ -7,7 +12,10 @@ import {
   setPaused,
   type TopologyRecord,
 } from '../../../src/data/topology/record.ts';
+import type { TopologyManager } from '../../../src/data/topology/topology-manager.ts';
 import type { World } from './world.ts';
+
+type Modify = (found: TopologyRecord) => TopologyRecord | undefined;
 
 /** Time limit for a topology change to finish after the faults end. */
 const limitMs = 120_000;
@@ -66,6 +74,53 @@ export class Moves {
     problems.push(`a change of the topology does not end: ${why}`);
   }
 
+  /** Starts a move in which `newcomer` takes over the keys of `leaver`, and pauses it before anything is copied. */
+  async replace(leaver: string, newcomer: string): Promise<void> {
+    const { operator = (record) => record } = this.#world.options.defects;
+    const plan = `plan ${++this.#plans}`;
+    await this.#announce((found) => {
+      if (found.change) return undefined;
+      const to = found.members.map((member) =>
+        member.id === leaver ? { id: newcomer, seat: seatOf(member) } : member,
+      );
+      return setPaused(operator(startChange(found, { plan, to, lost: [] })), true);
+    });
+  }
+
+  /** Resumes the move, and pauses it again before the work of `stage` begins. The stage `undefined` is its end. */
+  async advanceTo(stage: MoveStage | undefined): Promise<void> {
+    const isThere = ({ change }: TopologyRecord): boolean => change?.stage === stage;
+    const { epoch } = await this.#announce((found) => setPaused(found, isThere(found)));
+    const hasArrived = ({ current }: TopologyManager): boolean =>
+      current!.epoch >= epoch && isThere(current!);
+    while (!this.#managers.some(hasArrived)) await this.#world.sleep(5);
+    await this.#announce((found) => setPaused(found, true));
+  }
+
+  /** Changes the record, and has the gateways read it before their next poll. */
+  async #announce(modify: Modify): Promise<TopologyRecord> {
+    const [first] = this.#managers;
+    // The round can lose to that of a mover.
+    const attempt = (): Promise<TopologyRecord> =>
+      first!.change(modify).catch(() => this.#world.sleep(5).then(attempt));
+    const record = await attempt();
+    await Promise.all(
+      this.#managers.map(async (manager) => {
+        // The first call may join a poll that began before the change.
+        if (!isDeepStrictEqual(await manager.refresh(), record)) await manager.refresh();
+      }),
+    );
+    return record;
+  }
+
+  /** The topology managers of the gateways that can read the record. */
+  get #managers(): readonly TopologyManager[] {
+    const { gateways, network } = this.#world;
+    return gateways
+      .filter(({ name }) => !network.isBlocked(name, 'current'))
+      .map(({ assembled }) => assembled.topology!.manager);
+  }
+
   /** Blocks topology updates to a gateway for a few seconds. */
   #deafen(name: string): void {
     const { network, schedule } = this.#world;
@@ -74,7 +129,7 @@ export class Moves {
     schedule.after(2_000 + this.#random.next() * deafMs, () => network.unblock(name, 'current'));
   }
 
-  #randomChange(): (found: TopologyRecord) => TopologyRecord | undefined {
+  #randomChange(): Modify {
     const roll = this.#random.next();
     const order = this.#world.servers.map(({ id }) => ({ id, place: this.#random.next() }));
     const ids = order.sort((a, b) => a.place - b.place).map(({ id }) => id);

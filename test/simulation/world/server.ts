@@ -40,6 +40,8 @@ export class Server {
   #waiting: (() => void)[] = [];
   /** Lock queue per key. The first transaction holds the lock. */
   #locks = new Map<string, Transaction[]>();
+  /** The commits that wait for a script, by key. */
+  readonly #keptOpen = new Map<string, (() => void)[]>();
   #logged = 0;
   /** Collected rows that a restore from an older copy brought back. */
   readonly broughtBack = new Set<string>();
@@ -91,6 +93,16 @@ export class Server {
       this.#locks.set(key, [transaction]);
       this.#hold(transaction);
     }
+  }
+
+  /** Lets no write of a key commit until the returned function is called. */
+  keepOpen(key: string): () => void {
+    const commits: (() => void)[] = [];
+    this.#keptOpen.set(key, commits);
+    return () => {
+      this.#keptOpen.delete(key);
+      for (const commit of commits) this.arrive(commit);
+    };
   }
 
   /** Resolves when all writes started so far have ended. */
@@ -178,6 +190,8 @@ export class Server {
 
   #hold(transaction: Transaction): void {
     const seq = this.log.draw();
+    const commits = this.#keptOpen.get(transaction.key);
+    if (commits) return void commits.push(() => this.#commit(transaction, seq));
     const { share, maxMs, spares } = this.open;
     if (share === 0 || transaction.key === spares || this.#random.next() >= share)
       return this.#commit(transaction, seq);

@@ -13,11 +13,14 @@ export interface Stalls {
   readonly maxMs: number;
 }
 
+/** Waits at one step. A script can hold it like a message whose call is `stall after prepare`, for example. */
+export type Stall = (step: 'after prepare' | 'before collect', key: string) => Promise<void>;
+
 /** Stalls a gateway after it receives a promise and before it collects a row. */
 export class StalledLink extends PassingLink {
-  readonly #stall: () => Promise<void>;
+  readonly #stall: Stall;
 
-  constructor(inner: Replica, stall: () => Promise<void>) {
+  constructor(inner: Replica, stall: Stall) {
     super(inner);
     this.#stall = stall;
   }
@@ -28,7 +31,7 @@ export class StalledLink extends PassingLink {
     options: CallOptions,
   ): Promise<PrepareResult> {
     const result = await super.prepare(ref, ballot, options);
-    if (ref.tenant === 't') await this.#stall();
+    if (ref.tenant === 't') await this.#stall('after prepare', ref.key);
     return result;
   }
 
@@ -37,7 +40,7 @@ export class StalledLink extends PassingLink {
     expected: bigint,
     options: CollectOptions,
   ): Promise<boolean> {
-    if (ref.tenant === 't') await this.#stall();
+    if (ref.tenant === 't') await this.#stall('before collect', ref.key);
     return super.collect(ref, expected, options);
   }
 }

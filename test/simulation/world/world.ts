@@ -19,7 +19,7 @@ import { Process } from './process.ts';
 import { Rounds } from './rounds.ts';
 import { Schedule } from './schedule.ts';
 import { Server, type OpenTransactions } from './server.ts';
-import { StalledLink, type Stalls } from './stalled-link.ts';
+import { StalledLink, type Stall, type Stalls } from './stalled-link.ts';
 import { createTrace, type Trace } from './trace.ts';
 
 /** The regions of a simulated cluster. */
@@ -249,11 +249,13 @@ export class World {
     return defects.link?.(link, from) ?? link;
   }
 
-  #stalling(process: Process, server: Server, { share, maxMs }: Stalls): () => Promise<void> {
+  #stalling(process: Process, server: Server, { share, maxMs }: Stalls): Stall {
     const random = this.randomFor(`stalls of ${process.name} at ${server.id}`);
-    return async () => {
-      if (this.network.weather !== calm && random.next() < share)
-        await process.clock.sleep(random.next() * maxMs);
+    return async (step, key) => {
+      const stall = { from: process.name, to: server.id, call: `stall ${step}`, key };
+      if (this.network.weather === calm)
+        await new Promise<void>((resume) => this.network.deliver(stall, resume));
+      else if (random.next() < share) await process.clock.sleep(random.next() * maxMs);
     };
   }
 
