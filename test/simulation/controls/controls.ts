@@ -1,4 +1,5 @@
 import { consensusRules } from '../../../src/replication/paxos/proposer.ts';
+import { deathBeforeHint, twoOutages } from '../scripts/fallbacks.ts';
 import {
   acceptOnEndedPromise,
   forgottenAccept,
@@ -217,11 +218,13 @@ export const controls: readonly Control[] = [
   {
     name: 'a row that was handed over goes on under its old name',
     scenario: 'outages',
+    script: twoOutages,
     defects: () => ({ replica: (options) => new UnawareReplica(options) }),
   },
   {
     name: 'no anti-entropy: what a gateway minted elsewhere before it died stays there',
     scenario: 'strays',
+    script: deathBeforeHint,
     defects: () => ({ parts: { repair: { antiEntropyEveryMs: 0 } } }),
   },
   {
