@@ -8,13 +8,14 @@ import { NotInstalledError, type Contender } from './harness/contender.ts';
 import { Entrant } from './compare/entrant.ts';
 import { rewrite } from './harness/fill.ts';
 import { WrongResponsesError } from './harness/load.ts';
+import { manualTables, readmeTable } from './compare/manual.ts';
 import { ratesTable, ratiosTable } from './compare/markdown.ts';
 import type { Sample } from './harness/measure.ts';
 import { operationsOf, type Workload } from './harness/operations.ts';
 import { plot } from './compare/plot.ts';
 import { product } from './harness/product.ts';
 import { readProfile } from './harness/profile.ts';
-import { summarize, table } from './harness/table.ts';
+import { summarize, table, type Summary } from './harness/table.ts';
 import { etcd } from './peers/etcd.ts';
 import { mercurius, mercuriusStandbys } from './peers/mercurius.ts';
 import { postgraphile } from './peers/postgraphile.ts';
@@ -182,6 +183,20 @@ function report(): void {
     console.log(JSON.stringify({ options, summaries, samples, spoiled }, null, 2));
     return;
   }
+  if (flags.manual) printManual(title);
+  else printDetails(summaries, title);
+  for (const { round } of spoiled) console.log(`INVALID, not counted: ${round}`);
+  log('plot: bench/results/bench.svg');
+}
+
+function printManual(title: string): void {
+  const machine = `${cpus().length} cores (${cpus()[0]?.model}) and Node ${process.version}`;
+  console.log('<!-- docs/reference/performance.md -->\n');
+  console.log(`${title}, on ${machine}.\n\n${manualTables(samples)}\n`);
+  console.log(`<!-- README.md -->\n\n${readmeTable(samples)}`);
+}
+
+function printDetails(summaries: readonly Summary[], title: string): void {
   for (const { contender } of entrants) console.log(`${contender.name}: ${contender.description}`);
   console.log(`seed ${options.seed}\n`);
   console.log(table(summaries, 'quorate'));
@@ -189,6 +204,4 @@ function report(): void {
   console.log(ratesTable(samples));
   console.log("\nQuorate's rate divided by the other contender's in the same round:\n");
   console.log(`${ratiosTable(samples, flags.workloads)}\n`);
-  for (const { round } of spoiled) console.log(`INVALID, not counted: ${round}`);
-  console.log('plot: bench/results/bench.svg');
 }

@@ -7,6 +7,7 @@ import { json } from 'node:stream/consumers';
 import { describe, expect, test } from '@jest/globals';
 import { benchmarks, parseCommand } from '../bench/benchmarks.ts';
 import { isSelected, parseFlags, usage } from '../bench/compare/flags.ts';
+import { manualTables, readmeTable } from '../bench/compare/manual.ts';
 import { keyAt, load, WrongResponsesError } from '../bench/harness/load.ts';
 import { ratiosTable } from '../bench/compare/markdown.ts';
 import { workloads } from '../bench/harness/operations.ts';
@@ -79,6 +80,27 @@ test('a ratio compares the rounds that both contenders completed', () => {
   );
   expect(ratiosTable(samples, workloads)).toMatch(
     /\| boards +\| postgraphile +\| 0.70 +\| 0.70–0.70 \| 0.80, missed \|$/,
+  );
+});
+
+test('--manual measures every row of its tables, and the uncached list beside the cached one', () => {
+  const flags = parseFlags(['--manual']);
+  const rates = { quorate: 1_500, postgraphile: 1_000 };
+  const samples = flags.workloads.flatMap((workload) =>
+    Object.entries(rates)
+      .filter(([contender]) => isSelected(flags, contender, workload))
+      .map(([contender, perSecond]) => ({
+        workload: workload.name,
+        contender,
+        round: 1,
+        perSecond,
+      })),
+  );
+  const [manual, readme] = [manualTables(samples), readmeTable(samples)];
+  expect(`${manual}\n${readme}`).not.toMatch(/^\|[^|]+\| +\|/m);
+  expect(manual).toMatch(/50 tasks, with the cache off +\| 1,500 +\| 1,000 \(1.50\)/);
+  expect(readme).toMatch(
+    /from the cache +\| 1,500 +\| 1,000 +\|\n.*cache off +\| 1,500 +\| 1,000 /,
   );
 });
 

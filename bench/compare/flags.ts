@@ -1,6 +1,7 @@
 import { tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';
 import { listRows, workloads, type Workload } from '../harness/operations.ts';
+import { manualWorkloads } from './manual.ts';
 
 export const contenderNames = [
   'quorate', 'uncompiled', 'through-yoga', 'through-yoga-uncompiled', 'before', 'floor',
@@ -17,6 +18,8 @@ within one run are meaningful. Needs wrk, and etcd for that contender.
 
 Options:
   --aims                Run the workloads that have an aim or a rival, each beside only its rivals
+  --manual              Print the tables of the manual and the README, in 3 rounds of 1 s with 32
+                        connections, after a warm-up of 3 s. Implies --aims
   --quick               Run the main single-key workloads, in 3 rounds of 2 s on 2,000 keys
   --only NAMES          Run these workloads, separated by commas
   --contenders NAMES    Run these contenders, separated by commas
@@ -54,6 +57,7 @@ const text = { type: 'string' } as const;
 const toggle = { type: 'boolean', default: false } as const;
 const options = {
   aims: toggle,
+  manual: toggle,
   quick: toggle,
   only: text,
   contenders: text,
@@ -72,12 +76,23 @@ const options = {
   scale: toggle,
 } as const;
 
+/** The method that docs/reference/performance.md states. */
+const manualDefaults = {
+  only: manualWorkloads.join(),
+  rounds: '3',
+  seconds: '1',
+  'warm-up': '3',
+  connections: '32',
+};
+
 export type Flags = ReturnType<typeof parseFlags>;
 
 /** Reads the options of the comparison. Throws `UsageError`. */
 export function parseFlags(args: readonly string[]) {
-  const values = parse(args);
-  const { aims, quick, before, json, profile, scale } = values;
+  const given = parse(args);
+  const values = given.manual ? { ...manualDefaults, ...given } : given;
+  const { manual, quick, before, json, profile, scale } = values;
+  const aims = values.aims || manual;
   const count = (flag: keyof typeof options, otherwise: number, min = 1): number => {
     const value = Number(values[flag] ?? otherwise);
     if (Number.isInteger(value) && value >= min) return value;
@@ -97,6 +112,7 @@ export function parseFlags(args: readonly string[]) {
   const seconds = count('seconds', quick ? 2 : 5);
   return {
     aims,
+    manual,
     quick,
     before,
     json,

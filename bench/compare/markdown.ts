@@ -38,11 +38,7 @@ export function ratiosTable(samples: readonly Sample[], workloads: readonly Work
       contender === 'quorate' && workload === baseline?.workload;
     if (baseline) groups.set(baseline.workload, samples.filter(isBaseline));
     return [...groups].flatMap(([rival, theirs]): Row[] => {
-      const ratios = theirs.flatMap((their) =>
-        own
-          .filter(({ round }) => round === their.round)
-          .map((our) => our.perSecond / their.perSecond),
-      );
+      const ratios = ratiosByRound(own, theirs);
       if (ratios.length === 0) return [];
       const [ratio, aim] = [
         median(ratios),
@@ -56,7 +52,17 @@ export function ratiosTable(samples: readonly Sample[], workloads: readonly Work
   return format(['Workload', 'Compared with', 'Ratio', 'Rounds', 'Aim'], rows);
 }
 
-function format(heads: Row, rows: readonly Row[]): string {
+/** Divides the rates of the rounds that both contenders completed. */
+export function ratiosByRound(
+  own: readonly Sample[],
+  theirs: readonly Sample[],
+): readonly number[] {
+  return theirs.flatMap((their) =>
+    own.filter(({ round }) => round === their.round).map((our) => our.perSecond / their.perSecond),
+  );
+}
+
+export function format(heads: Row, rows: readonly Row[]): string {
   const widths = heads.map((head, column) =>
     Math.max(head.length, ...rows.map((row) => row[column]?.length ?? 0)),
   );

@@ -169,7 +169,7 @@ const listWorkloads: readonly Workload[] = [
   fitting({ ...tasks, name: 'tasks as USER', read: 'tasksAsUser', aim: 0.9 }),
   {
     ...fitting({ ...tasks, name: 'tasks cache off', read: 'tasksUncached' }),
-    rivals: { before: 1.5 },
+    rivals: { ...noSlower, postgraphile: null },
   },
   ...lists.map((list) => oversized(list, 'zipfian')),
   ...lists.map((list) => oversized(list, 'uniform')),
