@@ -1,3 +1,17 @@
+/**
+ * Computes the value that a document shows. Its parts are those that no write has replaced, so two parts at one path
+ * are concurrent. Members of an object, elements of a list and increments of a number all merge. For the rest, each
+ * path is decided after its members, in these steps:
+ *
+ * 1. Kind. Each part claims a kind of value (`kindOfPart`), and each member claims an object. The latest claim wins.
+ * 2. Base. Of the leaves of that kind, the latest is the one that elements or increments are applied to.
+ * 3. Order. Of the orders that puts gave to a list, the latest comes first.
+ * 4. Losses. The latest claim of each other kind has lost, and so has each leaf or order whose text differs from the
+ *    winner's.
+ *
+ * "Latest" follows `compareDots`, so all gateways decide alike. For example, if A:1 wrote 5, B:2 wrote "x" and C:3
+ * added 1, the number has the latest claim. The path shows 6, and B:2 has lost.
+ */
 import { compareDots, formatDot, type Dot } from '../causality/dot.ts';
 import { counterValue } from './counter.ts';
 import { isCountable, sumOf } from './decimal.ts';
@@ -33,93 +47,138 @@ export interface View {
   readonly lost: readonly Dot[];
 }
 
-const noMembers: readonly Node[] = [];
-
-/**
- * Computes the visible value of a document. If concurrent writes to one path cannot be merged, the later one wins.
- * `preferred`, if given, wins every conflict.
- */
-export function* viewOf(parts: readonly Part[], preferred?: Dot): Steps<View> {
-  const lost = new Map<string, Dot>();
-  const isLater = (a: Dot, b: Dot): boolean => {
-    if (!preferred) return compareDots(a, b) > 0;
-    const [prefersA, prefersB] = [compareDots(a, preferred) === 0, compareDots(b, preferred) === 0];
-    return prefersA === prefersB ? compareDots(a, b) > 0 : prefersA;
-  };
-  const latestOf = (dots: readonly Dot[]): Dot | undefined =>
-    dots.reduce<Dot | undefined>(
-      (best, dot) => (best && !isLater(dot, best) ? best : dot),
-      undefined,
-    );
-  const asLeaf = { members: noMembers, latestOf };
-  function* buildMembers(children: Branch[]): Steps<readonly Node[]> {
-    const members: Node[] = [];
-    for (const child of yield* sortInSteps(children, byName)) {
-      const leaf = child.children ? undefined : plainNode(child.at, child.parts, asLeaf);
-      const member = leaf ?? (yield* buildNode(child));
-      if (member) members.push(member);
-      if (isStepOver(child.parts.length + 1)) yield;
-    }
-    return members;
-  }
-  function* buildNode({ at, parts: partsHere, children }: Branch): Steps<Node | undefined> {
-    const members = children ? yield* buildMembers(children) : noMembers;
-    const plain = plainNode(at, partsHere, { members, latestOf });
-    if (plain) return plain;
-    const claims = new Map<Kind, Dot>();
-    const claim = (kind: Kind | undefined, dot: Dot): void => {
-      const other = kind && claims.get(kind);
-      if (kind && (!other || isLater(dot, other))) claims.set(kind, dot);
-    };
-    for (const part of partsHere) claim(kindOfPart(part), part.dot);
-    for (const { latest } of members) claim('object', latest);
-    const latest = latestOf([...claims.values()]);
-    const [kind] = [...claims].find(([, dot]) => dot === latest) ?? [];
-    if (!latest || !kind) return undefined;
-    const leaves = partsHere.filter(
-      (part): part is PartOf<'leaf'> => part.kind === 'leaf' && kindOfText(part.text) === kind,
-    );
-    const last = latestOf(leaves.map(({ dot }) => dot));
-    const base = leaves.find(({ dot }) => dot === last);
-    const losers = leaves.filter(({ text }) => text !== base?.text).map(({ dot }) => dot);
-    for (const [other, dot] of claims) if (other !== kind) losers.push(dot);
-    const common = { kind, base, parts: partsHere };
-    const orders = ordersAt(common, isLater);
-    losers.push(...orders.filter(({ text }) => text !== orders[0]?.text).map(({ dot }) => dot));
-    for (const dot of losers) lost.set(formatDot(dot), dot);
-    if (kind === 'object') return { at, kind, latest, base, parts: partsHere, text: '', members };
-    const text = yield* textAt(common, orders);
-    return { at, kind, latest, base, parts: partsHere, text, members: noMembers };
-  }
-  const root = yield* buildNode(yield* indexByPath(parts));
-  return { root, lost: [...lost.values()].sort((a, b) => compareDots(b, a)) };
+/** The state of one call of `viewOf`. */
+interface Viewing {
+  readonly preferred: Dot | undefined;
+  readonly lost: Map<string, Dot>;
 }
 
-/** Returns the orders of a list, the winning one first. */
-function ordersAt(
-  node: Pick<Node, 'kind' | 'base' | 'parts'>,
-  isLater: (a: Dot, b: Dot) => boolean,
+interface Claim {
+  readonly kind: Kind;
+  readonly dot: Dot;
+}
+
+/** The outcome of the conflict rule at one path. */
+interface Decision extends Pick<Node, 'kind' | 'latest' | 'base'> {
+  /** The winning order comes first. */
+  readonly orders: readonly PartOf<'order'>[];
+  readonly losers: readonly { readonly dot: Dot }[];
+}
+
+const noMembers: readonly Node[] = [];
+
+/** `preferred`, if given, counts as later than every other write, which shows the value that it would have given. */
+export function* viewOf(parts: readonly Part[], preferred?: Dot): Steps<View> {
+  const viewing: Viewing = { preferred, lost: new Map() };
+  const root = yield* buildNode(yield* indexByPath(parts), viewing);
+  return { root, lost: [...viewing.lost.values()].sort((a, b) => compareDots(b, a)) };
+}
+
+/** Applies the conflict rule. Returns undefined if nothing claims the path. */
+function decide(
+  parts: readonly Part[],
+  members: readonly Node[],
+  preferred: Dot | undefined,
+): Decision | undefined {
+  const claims = latestClaims(parts, members, preferred);
+  const winner = latestOf(claims, preferred);
+  if (!winner) return undefined;
+  const { kind } = winner;
+
+  const leaves = parts.filter(
+    (part): part is PartOf<'leaf'> => part.kind === 'leaf' && kindOfText(part.text) === kind,
+  );
+  const base = latestOf(leaves, preferred);
+
+  const orders = kind === 'list' ? latestFirst(ordersOf({ base, parts }), preferred) : [];
+
+  const losers = [
+    ...claims.filter((claim) => claim !== winner),
+    ...leaves.filter(({ text }) => text !== base?.text),
+    ...orders.filter(({ text }) => text !== orders[0]?.text),
+  ];
+  return { kind, latest: winner.dot, base, orders, losers };
+}
+
+/** Returns the latest claim of each kind. */
+function latestClaims(
+  parts: readonly Part[],
+  members: readonly Node[],
+  preferred: Dot | undefined,
+): readonly Claim[] {
+  const claims = new Map<Kind, Claim>();
+  const claim = (kind: Kind | undefined, dot: Dot): void => {
+    const other = kind && claims.get(kind);
+    if (kind && (!other || isLater(dot, other.dot, preferred))) claims.set(kind, { kind, dot });
+  };
+  for (const part of parts) claim(kindOfPart(part), part.dot);
+  for (const { latest } of members) claim('object', latest);
+  return [...claims.values()];
+}
+
+function isLater(a: Dot, b: Dot, preferred: Dot | undefined): boolean {
+  if (!preferred) return compareDots(a, b) > 0;
+  const [prefersA, prefersB] = [compareDots(a, preferred) === 0, compareDots(b, preferred) === 0];
+  return prefersA === prefersB ? compareDots(a, b) > 0 : prefersA;
+}
+
+/** Of items with the same dot, the first wins. */
+function latestOf<Item extends { readonly dot: Dot }>(
+  items: readonly Item[],
+  preferred: Dot | undefined,
+): Item | undefined {
+  let latest: Item | undefined;
+  for (const item of items) if (!latest || isLater(item.dot, latest.dot, preferred)) latest = item;
+  return latest;
+}
+
+function latestFirst(
+  orders: readonly PartOf<'order'>[],
+  preferred: Dot | undefined,
 ): readonly PartOf<'order'>[] {
-  if (node.kind !== 'list') return [];
-  return ordersOf(node).toSorted((a, b) => (isLater(a.dot, b.dot) ? -1 : 1));
+  return orders.toSorted((a, b) => (isLater(a.dot, b.dot, preferred) ? -1 : 1));
+}
+
+function* buildNode(branch: Branch, viewing: Viewing): Steps<Node | undefined> {
+  const { at, parts, children } = branch;
+  const members = children ? yield* buildMembers(children, viewing) : noMembers;
+  const plain = plainNode(branch, members, viewing.preferred);
+  if (plain) return plain;
+  const decision = decide(parts, members, viewing.preferred);
+  if (!decision) return undefined;
+  const { kind, latest, base, orders, losers } = decision;
+  for (const { dot } of losers) viewing.lost.set(formatDot(dot), dot);
+  if (kind === 'object') return { at, kind, latest, base, parts, text: '', members };
+  const text = yield* textAt({ kind, base, parts }, orders);
+  return { at, kind, latest, base, parts, text, members: noMembers };
+}
+
+function* buildMembers(children: Branch[], viewing: Viewing): Steps<readonly Node[]> {
+  const members: Node[] = [];
+  for (const child of yield* sortInSteps(children, byName)) {
+    // Most members are plain leaves, which need no generator.
+    const leaf = child.children ? undefined : plainNode(child, noMembers, viewing.preferred);
+    const member = leaf ?? (yield* buildNode(child, viewing));
+    if (member) members.push(member);
+    if (isStepOver(child.parts.length + 1)) yield;
+  }
+  return members;
 }
 
 /** Fast path for a single leaf or object without conflicts. */
 function plainNode(
-  at: string,
-  parts: readonly Part[],
-  args: { members: readonly Node[]; latestOf: (dots: readonly Dot[]) => Dot | undefined },
+  { at, parts }: Branch,
+  members: readonly Node[],
+  preferred: Dot | undefined,
 ): Node | undefined {
-  const { members, latestOf } = args;
   const [base, second] = parts;
   if (base?.kind !== 'leaf' || second) return undefined;
   const kind = kindOfText(base.text);
-  if (kind !== 'object') {
-    if (members.length > 0) return undefined;
-    return { at, kind, latest: base.dot, base, parts, text: base.text, members };
-  }
-  const latest = latestOf(members.map((member) => member.latest).concat(base.dot)) ?? base.dot;
-  return { at, kind, latest, base, parts, text: '', members };
+  if (kind !== 'object' && members.length > 0) return undefined;
+  let latest = base.dot;
+  for (const member of members)
+    if (isLater(member.latest, latest, preferred)) latest = member.latest;
+  return { at, kind, latest, base, parts, text: kind === 'object' ? '' : base.text, members };
 }
 
 export function* textOf({ kind, text, members }: Node): Steps<string> {
