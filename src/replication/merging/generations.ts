@@ -32,8 +32,9 @@ export function withoutFormerRecords(versions: readonly Sibling[]): readonly Sib
 export function formerPartTest(
   versions: readonly Sibling[],
 ): ((part: Part) => boolean) | undefined {
+  if (versions.length < 2) return undefined;
   const [created, startedAtUs] = [latestCreation(versions), latestStart(versions)];
-  if (versions.length < 2 || !created || !startedAtUs) return undefined;
+  if (!created || !startedAtUs) return undefined;
   const contexts = versions.map(seenBy).filter((seen) => covers(seen, created));
   return ({ dot }) => dot.counter < startedAtUs && !contexts.some((seen) => covers(seen, dot));
 }
