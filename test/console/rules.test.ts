@@ -50,6 +50,9 @@ test('an error stays with its rule until the refused part is edited', () => {
   expect(appliesTo(error, { ...sent[1], keys: 'b' })).toBe(true);
   expect(appliesTo(error, { ...sent[1], when: 'true' })).toBe(false);
   expect(locateError(refusal({ field: 'rules' }), sent)).toBeUndefined();
+  // An older gateway sends no `problem`.
+  expect(error.message).toBe('Refused.');
+  expect(locateError(refusal({ rule: 1, part: 'when', problem: 'No.' }), sent).message).toBe('No.');
 });
 
 test('a key that may have moved to the next page has not left the view', () => {

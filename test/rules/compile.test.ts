@@ -46,7 +46,8 @@ test.each([
   const error = errorOf(rule);
   expect(error.code).toBe('BAD_USER_INPUT');
   expect(error.message).toMatch(message);
-  expect(error.details).toEqual({ field: 'rules', rule: 1, part, line, column });
+  const problem = error.message.slice(error.message.indexOf(': ') + 2);
+  expect(error.details).toEqual({ field: 'rules', rule: 1, part, line, column, problem });
 });
 
 test('a LAST_WRITE_WINS keyspace refuses write rules that depend on the stored state', () => {

@@ -23,6 +23,11 @@ export class RequestError extends Error {
   }
 }
 
+/** Returns what is wrong with an input, without the location that the message starts with. An older gateway sends only the message. */
+export function problemOf({ message, details: { problem } }: RequestError): string {
+  return typeof problem === 'string' ? problem : message;
+}
+
 /** Returns whether the request may have changed something although it failed. */
 export function isUncertain({ code, details: { outcome } }: RequestError): boolean {
   if (outcome !== undefined) return outcome !== 'NONE';

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { RequestError } from '../api/client.ts';
+import { problemOf, RequestError } from '../api/client.ts';
 import type { ActionName } from '../api/failure.ts';
 import { useAction } from '../api/use-action.ts';
 import { focusInvalid } from '../ui/text-field.tsx';
@@ -30,9 +30,7 @@ export function useSettingsForm({ action, fields, validate, save }: SettingsForm
       if (!(caught instanceof RequestError)) throw caught;
       const field = fields.find((name) => name === caught.details['field']);
       if (field === undefined) throw caught;
-      setProblems({
-        [field]: caught.message.replace(/^Invalid settings for keyspace "[^"]*": /, ''),
-      });
+      setProblems({ [field]: problemOf(caught) });
     });
   });
   const onSubmit = (event: Event): void => {

@@ -1,4 +1,4 @@
-import type { RequestError } from '../api/client.ts';
+import { problemOf, type RequestError } from '../api/client.ts';
 import type { DraftRule } from './rule.ts';
 
 const parts = ['keys', 'allow', 'when'] as const;
@@ -22,16 +22,14 @@ interface Position {
   readonly offset: number;
 }
 
-/** The gateway's own description of the location. It counts rules from 0, and the editor from 1. */
-const locationPrefix = /^Invalid rules\[\d+\][^:]*: /;
-
 /** Finds the rule that an error is about among the rules that were sent. Returns undefined for other errors. */
 export function locateError(
   error: RequestError,
   sent: readonly DraftRule[],
 ): RuleError | undefined {
   const { details } = error;
-  const message = error.message.replace(locationPrefix, '');
+  // The location in the message counts rules from 0, and the editor counts them from 1.
+  const message = problemOf(error);
   const { rule: index, line, column } = details;
   const rule = typeof index === 'number' ? sent[index] : undefined;
   const part = parts.find((name) => name === details['part']);

@@ -16,10 +16,9 @@ export function parseSource(source: string, problems: Problems): DocumentNode | 
   const definitionStart = /^(?:type|enum)[ \t]+\w+\s*[@{]/gm;
   for (let start: number | undefined = 0; start !== undefined;) {
     const result = parsePart(source.slice(start));
-    if (!(result instanceof GraphQLError)) return start === 0 ? result : undefined;
-    const offset: number = start + (result.positions?.[0] ?? 0);
-    const message = result.message.replace('Syntax Error', 'Syntax error');
-    problems.add(offset, message, syntaxHint(message));
+    if (!('hint' in result)) return start === 0 ? result : undefined;
+    const offset: number = start + result.offset;
+    problems.add(offset, result.message, result.hint);
     definitionStart.lastIndex = offset + 1;
     start = definitionStart.exec(source)?.index;
   }
@@ -42,16 +41,23 @@ export function checkText(source: string, problems: Problems, { allowsEmpty = fa
   return problems.count === 0;
 }
 
-function parsePart(text: string): DocumentNode | GraphQLError {
+interface SyntaxProblem {
+  readonly offset: number;
+  readonly message: string;
+  readonly hint: string;
+}
+
+function parsePart(text: string): DocumentNode | SyntaxProblem {
   const source = new Source(text);
   try {
-    const position = findDeepNesting(source);
-    if (position === undefined) return parse(source);
+    const offset = findDeepNesting(source);
+    if (offset === undefined) return parse(source);
     const message = `Brackets are nested too deeply (limit ${schemaLimits.nesting}).`;
-    return new GraphQLError(message, { source, positions: [position] });
+    return { offset, message, hint: 'Flatten the value or type, or close the brackets above it.' };
   } catch (error) {
-    if (error instanceof GraphQLError) return error;
-    throw error;
+    if (!(error instanceof GraphQLError)) throw error;
+    const message = error.message.replace('Syntax Error', 'Syntax error');
+    return { offset: error.positions?.[0] ?? 0, message, hint: syntaxHint(message) };
   }
 }
 
@@ -72,8 +78,8 @@ function findDeepNesting(source: Source): number | undefined {
   return undefined;
 }
 
+/** Hints by the message of graphql-js. */
 const syntaxHints: readonly (readonly [RegExp, string])[] = [
-  [/nested too deeply/, 'Flatten the value or type, or close the brackets above it.'],
   [/single quote|U\+201[89CD]/, 'Write strings in straight double quotes.'],
   [/Unterminated string/, 'Close the string. Use """ for a string of several lines.'],
   [/escape sequence/, 'Write a backslash as \\\\, or use a """ string.'],

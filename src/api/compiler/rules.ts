@@ -39,16 +39,16 @@ function readRule(directive: Directive, deps: Deps): Rule | undefined {
     if (to) checkOperations(rule, deps);
   } catch (error) {
     if (!(error instanceof RuleError)) throw error;
-    const { message, hint } = explain(error, 'Write a list such as [READ, CREATE].');
-    deps.problems.add(to?.node ?? directive.node, message, hint);
+    const { problem, hint = 'Write a list such as [READ, CREATE].' } = error;
+    deps.problems.add(to?.node ?? directive.node, `Invalid rule: ${problem}`, hint);
   }
   if (!when) return rule;
   try {
     return { ...rule, when: readCondition(when, rule, deps) };
   } catch (error) {
     if (!(error instanceof RuleError)) throw error;
-    const { message, hint } = explain(error, 'Write a CEL condition, such as "auth.sub == id".');
-    deps.problems.add(sourceOffset(when.node, error.offset), message, hint);
+    const { problem, offset, hint = 'Write a CEL condition, such as "auth.sub == id".' } = error;
+    deps.problems.add(sourceOffset(when.node, offset), `Invalid rule: ${problem}`, hint);
     return undefined;
   }
 }
@@ -74,11 +74,4 @@ function readCondition(
   // The new text can be longer, so it could exceed a limit.
   if (text !== value) compileCondition(text, []);
   return text;
-}
-
-/** The sentences after the first one of a rule error say what to do. */
-function explain({ message }: RuleError, fallback: string): { message: string; hint: string } {
-  const end = message.search(/\. (?=[A-Z"])/) + 1;
-  if (end === 0) return { message: `Invalid rule: ${message}`, hint: fallback };
-  return { message: `Invalid rule: ${message.slice(0, end)}`, hint: message.slice(end + 1) };
 }

@@ -92,7 +92,7 @@ function findRefusals(settings: ModelSettings): readonly { field: string; messag
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     const refused = String(error.details['field']);
-    const message = error.message.replace('Invalid settings for keyspace "model": ', '');
+    const { problem: message = error.message } = error.details as { readonly problem?: string };
     return [
       { field: refused, message },
       ...(refused in settings ? findRefusals(without(refused)) : []),

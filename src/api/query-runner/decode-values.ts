@@ -17,6 +17,13 @@ export type Values = Readonly<Record<string, unknown>>;
 /** A stored value that does not fit its type. The message continues a sentence whose subject is the field. */
 export class Misfit extends Error {
   readonly path: (string | number)[] = [];
+  /** The start of the message, which says nothing about the value. */
+  readonly requirement: string;
+
+  constructor(requirement: string, found: string) {
+    super(`${requirement}, but is ${found}`);
+    this.requirement = requirement;
+  }
 }
 
 /** A parsed value. `source` locates its text, and is tracked only if the model has a JSON field. */
@@ -129,7 +136,7 @@ function decodeNullable(
   const { value } = stored;
   if (value === undefined || value === null) {
     if (!isRequired) return null;
-    throw new Misfit(`is required, but is ${value === null ? 'null' : 'missing'}`);
+    throw new Misfit('is required', value === null ? 'null' : 'missing');
   }
   switch (type.kind) {
     case 'scalar':
@@ -203,7 +210,7 @@ function decodeScalar(name: ScalarName, { value, source }: Stored): unknown {
 }
 
 function mismatch(expected: string, value: unknown): Misfit {
-  return new Misfit(`must be ${expected}, but is ${describe(value)}`);
+  return new Misfit(`must be ${expected}`, describe(value));
 }
 
 function describe(value: unknown): string {

@@ -69,7 +69,9 @@ export function checkOperations({ allow }: Rule, { isLww }: CompileOptions): voi
     throw new RuleError(`List at least one of ${operations.join(', ')}, and nothing else.`);
   if (isLww && allow.includes('CREATE') !== allow.includes('UPDATE'))
     throw new RuleError(
-      'A LAST_WRITE_WINS keyspace cannot tell CREATE from UPDATE. Allow both in one rule, or use a SIBLINGS or MERGE keyspace.',
+      'A LAST_WRITE_WINS keyspace cannot tell CREATE from UPDATE.',
+      0,
+      'Allow both in one rule, or use a SIBLINGS or MERGE keyspace.',
     );
 }
 
@@ -81,19 +83,22 @@ export function checkVariables(
   const [value, newValue] = [variables.get('value'), variables.get('newValue')];
   if (newValue !== undefined && !allow.includes('CREATE') && !allow.includes('UPDATE'))
     throw new RuleError(
-      '"newValue" exists only in CREATE and UPDATE. Use "value" for the stored value.',
+      '"newValue" exists only in CREATE and UPDATE.',
       newValue,
+      'Use "value" for the stored value.',
     );
   if (value === undefined) return;
   if (allow.every((operation) => operation === 'CREATE'))
     throw new RuleError(
-      '"value" does not exist in CREATE. Use "newValue" for the value being written.',
+      '"value" does not exist in CREATE.',
       value,
+      'Use "newValue" for the value being written.',
     );
   if (options.isLww && allow.some((operation) => operation !== 'READ'))
     throw new RuleError(
-      'A LAST_WRITE_WINS keyspace cannot check a write against the stored "value". Put the owner in the key, or use a SIBLINGS or MERGE keyspace.',
+      'A LAST_WRITE_WINS keyspace cannot check a write against the stored "value".',
       value,
+      'Put the owner in the key, or use a SIBLINGS or MERGE keyspace.',
     );
 }
 
@@ -113,6 +118,7 @@ function locate(
       part,
       line,
       column,
+      problem: message,
     },
   );
 }

@@ -58,7 +58,11 @@ export function isReservedName(name: string): boolean {
 /** Throws `RuleError` if the expression is invalid, is not boolean, or could be too costly. */
 export function compileCondition(text: string, captures: readonly string[]): Condition {
   if (text.trim() === '')
-    throw new RuleError('The condition is empty. Write "true" to allow every user and visitor.');
+    throw new RuleError(
+      'The condition is empty.',
+      0,
+      'Write "true" to allow every user and visitor.',
+    );
   if (text.length > maxLength)
     throw new RuleError(
       `The condition is too long: ${text.length} characters (limit ${maxLength}).`,
@@ -102,14 +106,17 @@ function checkType(root: ASTNode, captures: readonly string[]): void {
     variables: variableTypes(captures),
     suggest: (_name, candidates) => `Use one of: ${[...candidates].join(', ')}.`,
   });
-  if (problem) throw new RuleError(`${problem.message} ${problem.hint}`, problem.offset);
+  if (problem) throw new RuleError(problem.message, problem.offset, problem.hint);
 }
 
 function toRuleError({ code, summary, range }: ParseError): RuleError {
-  const message =
-    code === 'limit_exceeded'
-      ? `The condition is too complex (limits: ${limits.maxAstNodes} terms, ${limits.maxDepth} levels of nesting, ${limits.maxListElements} items in a list). Split it into several rules.`
-      : summary.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, '.');
+  if (code === 'limit_exceeded')
+    return new RuleError(
+      `The condition is too complex (limits: ${limits.maxAstNodes} terms, ${limits.maxDepth} levels of nesting, ${limits.maxListElements} items in a list).`,
+      range?.start,
+      'Split it into several rules.',
+    );
+  const message = summary.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, '.');
   return new RuleError(message, range?.start);
 }
 

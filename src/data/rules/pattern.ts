@@ -26,7 +26,7 @@ export function parsePattern(text: string, isReserved: (name: string) => boolean
     if ('capture' in segment) {
       const { capture } = segment;
       if (isReserved(capture))
-        throw new RuleError(`"${capture}" is reserved. Give the capture another name.`, offset);
+        throw new RuleError(`"${capture}" is reserved.`, offset, 'Give the capture another name.');
       if (captureNames({ segments }).includes(capture))
         throw new RuleError(`The capture "${capture}" appears twice.`, offset);
     }
@@ -37,7 +37,7 @@ export function parsePattern(text: string, isReserved: (name: string) => boolean
 }
 
 function checkText(text: string): void {
-  if (text === '') throw new RuleError('The pattern is empty. Use "**" to match every key.');
+  if (text === '') throw new RuleError('The pattern is empty.', 0, 'Use "**" to match every key.');
   if (!text.isWellFormed() || text.includes('\0'))
     throw new RuleError('The pattern must be well-formed Unicode without NUL.');
   const bytes = Buffer.byteLength(text);

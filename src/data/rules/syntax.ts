@@ -52,8 +52,9 @@ export function analyze(root: ASTNode): Analysis {
     amplification *= Math.max(1, countUses(variable, body));
     if (amplification > maxAmplification)
       throw new RuleError(
-        'The loops use their variables too often. Split the condition into several rules.',
+        'The loops use their variables too often.',
         offset,
+        'Split the condition into several rules.',
       );
     visit(items, undefined);
     for (const child of body) visit(child, variable);
@@ -118,8 +119,8 @@ function checkFunction(node: ASTNode): void {
   if (node.op !== 'call' && node.op !== 'rcall') return;
   const [name] = node.args;
   if (name !== 'has' && !overloads.has(name) && !overloads.has(`.${name}`)) {
-    const advice = name === 'matches' ? ' Use startsWith, endsWith or contains.' : '';
-    throw new RuleError(`The function "${name}" is not available in rules.${advice}`, node.start);
+    const hint = name === 'matches' ? 'Use startsWith, endsWith or contains.' : undefined;
+    throw new RuleError(`The function "${name}" is not available in rules.`, node.start, hint);
   }
   if (node.op === 'call') return;
   const count = node.args[2].length;

@@ -15,6 +15,7 @@ const detailsSchema = z.object({
   part: z.string().optional(),
   line: z.int().optional(),
   column: z.int().optional(),
+  problem: z.string().optional(),
 });
 
 /** Converts an error of the rule compiler into one that points at the file. Returns undefined for other errors. */
@@ -25,11 +26,11 @@ export function locateRuleError(
 ): Error | undefined {
   const { data } = detailsSchema.safeParse(details);
   if (!data) return undefined;
-  const { rule, part, line, column } = data;
+  const { rule, part, line, column, problem } = data;
   return file.error({
     path: [...path, ...[rule, part].filter((step) => step !== undefined)],
     within: line === undefined || column === undefined ? undefined : { line, column },
-    // The compiler's own position is relative to the condition, and would contradict the file's.
-    message: message.replace(/^Invalid rules\[\d+\][^:]*: /, ''),
+    // The position in the message is relative to the condition, and would contradict the file's.
+    message: problem ?? message,
   });
 }

@@ -1,4 +1,4 @@
-import { badInput } from '../../../base/errors.ts';
+import { invalidSetting } from './invalid-setting.ts';
 import { levels } from '../levels.ts';
 import type { KeyspaceSettings } from './keyspace.ts';
 
@@ -8,8 +8,9 @@ export const stalenessLimitMs = 3_600_000;
 export function checkDefaultBound(name: string, settings: KeyspaceSettings): void {
   const { defaultMaxStalenessMs, defaultReadLevel } = settings;
   if (!defaultMaxStalenessMs || levels[defaultReadLevel].route !== 'consensus') return;
-  throw badInput(
-    `Invalid settings for keyspace "${name}": ${defaultReadLevel} reads cannot be stale. Set defaultMaxStalenessMs to 0, or choose another defaultReadLevel.`,
+  throw invalidSetting(
+    name,
     'defaultMaxStalenessMs',
+    `${defaultReadLevel} reads cannot be stale. Set defaultMaxStalenessMs to 0, or choose another defaultReadLevel.`,
   );
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { invalidSetting } from './invalid-setting.ts';
 import { isTombstone, visibleVersions, type Cell } from '../../../replication/causality/cell.ts';
 import { compareDots } from '../../../replication/causality/dot.ts';
 import { badInput, StoreError } from '../../../base/errors.ts';
@@ -194,11 +195,10 @@ const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 /** Throws BAD_USER_INPUT if the name or settings are invalid. `replicas` is the number of cluster members. */
 export function checkSettings(name: string, settings: KeyspaceSettings, replicas: number): void {
   const invalid = (field: string, rule: string, value: unknown, limit?: unknown) =>
-    badInput(
-      `Invalid settings for keyspace "${name}": ${field} ${rule}; got ${JSON.stringify(value)}.`,
-      field,
-      { value, limit },
-    );
+    invalidSetting(name, field, `${field} ${rule}; got ${JSON.stringify(value)}.`, {
+      value,
+      limit,
+    });
   if (!namePattern.test(name)) {
     throw badInput(
       `Invalid keyspace name ${JSON.stringify(name.slice(0, 64))}. Use 1 to 63 letters, digits, ".", "_" or "-", starting with a letter or digit.`,
@@ -246,9 +246,10 @@ export function checkSettings(name: string, settings: KeyspaceSettings, replicas
 
 function checkSplitKeys(name: string, { partitioner, splitKeys }: KeyspaceSettings): void {
   if (splitKeys.length > 0 && partitioner !== 'RANGE') {
-    throw badInput(
-      `Invalid settings for keyspace "${name}": splitKeys requires the RANGE partitioner; got ${partitioner}.`,
+    throw invalidSetting(
+      name,
       'splitKeys',
+      `splitKeys requires the RANGE partitioner; got ${partitioner}.`,
     );
   }
   if (splitKeys.length > 1_000)
@@ -258,10 +259,7 @@ function checkSplitKeys(name: string, { partitioner, splitKeys }: KeyspaceSettin
     });
   splitKeys.forEach((key) => checkKey(key, 'splitKeys'));
   if (new Set(splitKeys).size < splitKeys.length)
-    throw badInput(
-      `Invalid settings for keyspace "${name}": splitKeys contains a duplicate.`,
-      'splitKeys',
-    );
+    throw invalidSetting(name, 'splitKeys', 'splitKeys contains a duplicate.');
 }
 
 function checkLevels(name: string, settings: KeyspaceSettings): void {
@@ -272,9 +270,10 @@ function checkLevels(name: string, settings: KeyspaceSettings): void {
   for (const [side, minimum, defaultLevel] of pairs) {
     for (const level of [minimum, defaultLevel]) {
       if (levels[level].route === 'quorum' || policies[settings.conflicts].consensus) continue;
-      throw badInput(
-        `Invalid settings for keyspace "${name}": ${level} ${side}s require conflicts to be SIBLINGS or MERGE; got ${settings.conflicts}.`,
+      throw invalidSetting(
+        name,
         `minimum${side === 'read' ? 'Read' : 'Write'}Level`,
+        `${level} ${side}s require conflicts to be SIBLINGS or MERGE; got ${settings.conflicts}.`,
       );
     }
   }

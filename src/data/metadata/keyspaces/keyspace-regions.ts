@@ -1,4 +1,5 @@
-import { badInput, type StoreError } from '../../../base/errors.ts';
+import { invalidSetting } from './invalid-setting.ts';
+import type { StoreError } from '../../../base/errors.ts';
 import { compareKeys } from '../../../replication/placement/key-order.ts';
 import type { Topology } from '../../../replication/placement/membership.ts';
 import {
@@ -80,16 +81,20 @@ export function checkRegions(
   const listed = new Set<string>();
   for (const { region, copies } of regions) {
     const size = sizes.get(region);
-    if (size === undefined) throw invalid(name, 'regions', unknownRegion(region, sizes));
-    if (listed.has(region)) throw invalid(name, 'regions', `region "${region}" is listed twice.`);
+    if (size === undefined) throw invalidSetting(name, 'regions', unknownRegion(region, sizes));
+    if (listed.has(region))
+      throw invalidSetting(name, 'regions', `region "${region}" is listed twice.`);
     listed.add(region);
     const problem = copiesProblem({ region, copies }, size);
-    if (problem) throw invalid(name, 'regions', problem, { value: copies, limit: size });
+    if (problem) throw invalidSetting(name, 'regions', problem, { value: copies, limit: size });
   }
   const total = totalCopies(regions);
   if (replicationFactor === undefined || replicationFactor === total) return;
   const problem = `replicationFactor is ${replicationFactor}, but the copies in regions add up to ${total}. Omit replicationFactor.`;
-  throw invalid(name, 'replicationFactor', problem, { value: replicationFactor, limit: total });
+  throw invalidSetting(name, 'replicationFactor', problem, {
+    value: replicationFactor,
+    limit: total,
+  });
 }
 
 function copiesProblem({ region, copies }: RegionCopies, size: number): string | undefined {
@@ -106,7 +111,7 @@ export function checkLeaderRegion(
   topology: Topology,
 ): void {
   if (!leaderRegion) return;
-  const refuse = (problem: string): StoreError => invalid(name, 'leaderRegion', problem);
+  const refuse = (problem: string): StoreError => invalidSetting(name, 'leaderRegion', problem);
   if (replication !== 'LEADER') throw refuse('leaderRegion requires replication: LEADER.');
   const sizes = usableRegions(topology);
   if (!sizes.has(leaderRegion)) throw refuse(unknownRegion(leaderRegion, sizes));
@@ -143,8 +148,4 @@ function unknownRegion(region: string, sizes: ReadonlyMap<string, number>): stri
 
 function quoted(names: readonly string[]): string {
   return names.map((name) => `"${name}"`).join(', ');
-}
-
-function invalid(name: string, field: string, problem: string, details = {}): StoreError {
-  return badInput(`Invalid settings for keyspace "${name}": ${problem}`, field, details);
 }

@@ -213,8 +213,8 @@ function toOperand({ shape }: Model, { type }: Field, value: unknown, at: string
   try {
     return decodeLeaf(shape, namedTypeOf(type), stored) as Scalar;
   } catch (error) {
-    // The rest of the message quotes the value, which an extension may have taken from a hidden record.
-    throw error instanceof Misfit ? invalid(at, error.message.replace(/, but is .*/s, '')) : error;
+    // The message quotes the value, which an extension may have taken from a hidden record.
+    throw error instanceof Misfit ? invalid(at, error.requirement) : error;
   }
 }
 
