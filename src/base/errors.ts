@@ -31,16 +31,102 @@ export const errorTable = {
 export type ErrorCode = keyof typeof errorTable;
 
 /**
+ * A part of a message that a caller may need to change. The author marks it, so that no caller depends on the wording:
+ * - `step` is the read or write that failed, which need not be what the user asked for.
+ * - `field` is the stored path of a record's field, which may have been renamed.
+ * - `name` is an argument, option or term that another command or query calls something else.
+ * - `option` recommends an option that only some commands have.
+ */
+type Role = 'step' | 'field' | 'name' | 'option';
+
+interface MessagePart {
+  readonly text: string;
+  readonly role?: Role;
+}
+
+/** Plain text, or text with marked parts, such as phrase`Field "${marked('field', path)}" is required.` */
+export type Phrase = string | readonly MessagePart[];
+
+export function marked(role: Role, text: string): Phrase {
+  return [{ role, text }];
+}
+
+/** A template tag that keeps the marks of its values. */
+export function phrase(texts: TemplateStringsArray, ...values: (Phrase | number)[]): Phrase {
+  return texts.flatMap((text, index) => [{ text }, ...partsOf(values[index] ?? '')]);
+}
+
+export function joinPhrases(phrases: readonly Phrase[], separator: string): Phrase {
+  return phrases.flatMap((one, index) => [{ text: index > 0 ? separator : '' }, ...partsOf(one)]);
+}
+
+export function textOf(message: Phrase): string {
+  return typeof message === 'string' ? message : message.map(({ text }) => text).join('');
+}
+
+export function replaceMarked(
+  message: Phrase,
+  role: Role,
+  replace: (text: string) => string,
+): Phrase {
+  return partsOf(message).map((part) =>
+    part.role === role ? { role, text: replace(part.text) } : part,
+  );
+}
+
+/** Adds a final period if there is none. */
+export function asSentence(message: Phrase): Phrase {
+  return textOf(message).endsWith('.') ? message : phrase`${message}.`;
+}
+
+/** Returns the message of a failed read or write. `problem` continues the sentence. */
+export function cannot(
+  action: 'read from' | 'read a range from' | 'write to',
+  keyspace: string,
+  problem: Phrase,
+): Phrase {
+  return phrase`${marked('step', `Cannot ${action} keyspace "${keyspace}": `)}${problem}`;
+}
+
+/** Returns the text without its step, or undefined if it has none. */
+export function withoutStep(message: Phrase): string | undefined {
+  const parts = partsOf(message);
+  const index = parts.findIndex(({ role }) => role === 'step');
+  if (index < 0) return undefined;
+  const problem = textOf(parts.slice(index + 1));
+  return textOf(parts.slice(0, index)) + problem.charAt(0).toUpperCase() + problem.slice(1);
+}
+
+function partsOf(value: Phrase | number): readonly MessagePart[] {
+  return typeof value === 'object' ? value : [{ text: String(value) }];
+}
+
+/** An error that keeps the marks of its message. To keep them in an error that wraps it, use `phrase`, not `message`. */
+export class PhrasedError extends Error {
+  // Private, so that the log does not repeat the message.
+  readonly #phrase: Phrase;
+
+  constructor(message: Phrase) {
+    super(textOf(message));
+    this.#phrase = message;
+  }
+
+  get phrase(): Phrase {
+    return this.#phrase;
+  }
+}
+
+/**
  * The error class of all layers above the coordinator.
  *
  * `details` is sent to the client verbatim in `extensions`, so it must be plain JSON without secrets.
  * `details.outcome: 'UNKNOWN'` and `details.retryable` override the defaults in `errorTable`.
  */
-export class StoreError extends Error {
+export class StoreError extends PhrasedError {
   readonly code: ErrorCode;
   readonly details: Readonly<Record<string, unknown>>;
 
-  constructor(code: ErrorCode, message: string, details: Readonly<Record<string, unknown>> = {}) {
+  constructor(code: ErrorCode, message: Phrase, details: Readonly<Record<string, unknown>> = {}) {
     super(message);
     this.name = 'StoreError';
     this.code = code;
@@ -73,7 +159,7 @@ export function withoutStack<Result>(create: () => Result): Result {
 
 /** Callers must truncate a long `details.value`, because it is sent to the client. */
 export function badInput(
-  message: string,
+  message: Phrase,
   field: string,
   details: { limit?: unknown; value?: unknown; givesDocumentSize?: true } = {},
 ): StoreError {

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { errorTable, StoreError, type ErrorCode } from '../../base/errors.ts';
+import { errorTable, StoreError, withoutStep, type ErrorCode } from '../../base/errors.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import { levels } from '../../data/metadata/levels.ts';
@@ -66,8 +66,14 @@ export function withMutationOutcome(error: GraphQLError): GraphQLError {
   const { message, path = [], extensions } = error;
   if (path.length < 2 || extensions['outcome'] !== 'NONE' || !isPublicCode(extensions['code']))
     return error;
-  const text = `The mutation has run, but a part of its result cannot be read. ${message}`;
-  return withExtensions(text, error, { ...extensions, outcome: 'UNKNOWN', retryable: false });
+  const start = 'The mutation has run, but a part of its result cannot be read.';
+  const { explanation } = extensions;
+  return withExtensions(`${start} ${message}`, error, {
+    ...extensions,
+    ...(typeof explanation === 'string' && { explanation: `${start} ${explanation}` }),
+    outcome: 'UNKNOWN',
+    retryable: false,
+  });
 }
 
 /** A plugin may use another copy of graphql-js. */
@@ -137,7 +143,14 @@ export function extensionsOf(storeError: StoreError): Record<string, unknown> {
   const { code, outcome, retryable, details } = storeError;
   // `givesDocumentSize` is for the access rules, not for clients.
   const { givesDocumentSize, ...extensions } = details;
-  return { ...extensions, code, outcome, retryable };
+  const explanation = withoutStep(storeError.phrase);
+  return {
+    ...extensions,
+    ...(explanation && { explanation: truncateMessage(explanation) }),
+    code,
+    outcome,
+    retryable,
+  };
 }
 
 /** Advice for common mistakes, by the end of the message that graphql-js reports for them. */

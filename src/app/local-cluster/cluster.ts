@@ -1,3 +1,5 @@
+import { marked, PhrasedError, type Phrase } from '../../base/errors.ts';
+
 /** A running Postgres database, as passed to the gateway. */
 export interface LocalReplica {
   readonly id: string;
@@ -40,12 +42,15 @@ export interface ReplicaProvider {
 }
 
 /** A local cluster error whose message is shown to the user as is. */
-export class ClusterError extends Error {
-  constructor(message: string) {
+export class ClusterError extends PhrasedError {
+  constructor(message: Phrase) {
     super(message);
     this.name = 'ClusterError';
   }
 }
+
+/** The library has another name for this option. */
+export const dataDirOption = marked('name', '--data-dir');
 
 /** Returns specs named `replica-1`, `replica-2` and so on, assigned to `zones` round-robin. */
 export function createReplicaSpecs(count: number, zones: readonly string[] = []): ReplicaSpec[] {

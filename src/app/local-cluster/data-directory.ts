@@ -7,8 +7,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { phrase } from '../../base/errors.ts';
 import type { Random } from '../../base/runtime/random.ts';
-import { ClusterError, type LocalReplica, type ReplicaSpec } from './cluster.ts';
+import { ClusterError, dataDirOption, type LocalReplica, type ReplicaSpec } from './cluster.ts';
 import { explainFileError } from './explain.ts';
 
 /** The contents of `cluster.json`. */
@@ -129,8 +130,7 @@ export function assertSamePlacement(
     specs.some((spec) => spec.id === id && spec.region === region && spec.zone === zone);
   if (record.replicas.every(isRequested)) return;
   throw new ClusterError(
-    `The cluster in ${directory} has ${describe(record.replicas)}, but ${describe(specs)} was requested. ` +
-      'Omit --zones, or choose another --data-dir.',
+    phrase`The cluster in ${directory} has ${describe(record.replicas)}, but ${describe(specs)} was requested. Omit --zones, or choose another ${dataDirOption}.`,
   );
 }
 

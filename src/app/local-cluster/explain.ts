@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { marked, phrase } from '../../base/errors.ts';
 import { ClusterError } from './cluster.ts';
 
 /** Converts a file system error to a message about the data directory. */
@@ -11,13 +12,15 @@ export function explainFileError(error: unknown, directory: string): ClusterErro
     case 'EACCES':
     case 'EPERM':
     case 'EROFS':
-      return new ClusterError(`Cannot write to ${where}: permission denied. ${advice}`);
+      return new ClusterError(phrase`Cannot write to ${where}: permission denied. ${advice}`);
     case 'EEXIST':
     case 'ENOTDIR':
-      return new ClusterError(`Cannot create ${where}: part of the path is a file. ${advice}`);
+      return new ClusterError(
+        phrase`Cannot create ${where}: part of the path is a file. ${advice}`,
+      );
     case 'ENOENT':
       return new ClusterError(
-        `Cannot create ${where}: the location does not allow new directories. ${advice}`,
+        phrase`Cannot create ${where}: the location does not allow new directories. ${advice}`,
       );
     case 'ENOSPC':
     case 'EDQUOT':
@@ -27,7 +30,7 @@ export function explainFileError(error: unknown, directory: string): ClusterErro
   }
 }
 
-const advice = 'Choose another with --data-dir or QUORATE_DATA_DIR.';
+const advice = phrase`Choose another with ${marked('name', '--data-dir or QUORATE_DATA_DIR')}.`;
 
 export function explainPostgresFailure(
   output: string,

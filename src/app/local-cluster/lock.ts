@@ -1,6 +1,7 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterError } from './cluster.ts';
+import { phrase } from '../../base/errors.ts';
+import { ClusterError, dataDirOption } from './cluster.ts';
 import { findProcess } from './process-table.ts';
 
 export interface DirectoryLock {
@@ -28,8 +29,7 @@ export function lockDirectory(directory: string): DirectoryLock {
       const holder = parseHolder(existing);
       if (holder !== undefined && findProcess(holder.pid)?.startedAt === holder.startedAt) {
         throw new ClusterError(
-          `The data directory ${directory} is in use by a running Quorate (process ${holder.pid}). ` +
-            'Stop that process, or choose another directory with --data-dir.',
+          phrase`The data directory ${directory} is in use by a running Quorate (process ${holder.pid}). Stop that process, or choose another directory with ${dataDirOption}.`,
         );
       }
       removeStale(path, tempPath, existing);

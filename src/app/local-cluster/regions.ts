@@ -1,4 +1,5 @@
-import { ClusterError, createReplicaSpecs, type LocalReplica } from './cluster.ts';
+import { phrase } from '../../base/errors.ts';
+import { ClusterError, createReplicaSpecs, dataDirOption, type LocalReplica } from './cluster.ts';
 import type { ClusterRecord } from './data-directory.ts';
 import { openDelayProxy, type DelayOptions, type DelayProxy } from './delay-proxy.ts';
 import { maxLocalReplicas, selectReplicas, type ReplicaSelection } from './replica-selection.ts';
@@ -30,8 +31,7 @@ export function selectRegionReplicas(
     return selectReplicas(record, undefined, undefined);
   const layout = stored.length === 0 ? 'no regions' : `the regions ${stored.join()}`;
   throw new ClusterError(
-    `The cluster in ${directory} has ${layout}, but --regions ${regions.join()} was requested. ` +
-      'Omit --regions, or choose another --data-dir.',
+    phrase`The cluster in ${directory} has ${layout}, but --regions ${regions.join()} was requested. Omit --regions, or choose another ${dataDirOption}.`,
   );
 }
 

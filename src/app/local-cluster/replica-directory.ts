@@ -11,7 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterError } from './cluster.ts';
+import { phrase } from '../../base/errors.ts';
+import { ClusterError, dataDirOption } from './cluster.ts';
 import { explainPostgresFailure } from './explain.ts';
 import { openDirectoryHandle, postgresEnvironment } from './directory-handle.ts';
 import type { PostgresBinaries } from './postgres-binaries.ts';
@@ -48,8 +49,7 @@ export async function ensureDirectory(
     const major = Number.parseInt(readFileSync(versionFile, 'utf8'), 10);
     if (major === binaries.major) return;
     throw new ClusterError(
-      `The data of ${id} in ${directory} was written by Postgres ${major}, but Postgres ${binaries.major} is installed. ` +
-        'Move the data aside, upgrade it with pg_upgrade, or choose another --data-dir.',
+      phrase`The data of ${id} in ${directory} was written by Postgres ${major}, but Postgres ${binaries.major} is installed. Move the data aside, upgrade it with pg_upgrade, or choose another ${dataDirOption}.`,
     );
   }
   if (existsSync(directory) && readdirSync(directory).length > 0) {

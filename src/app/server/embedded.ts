@@ -2,6 +2,7 @@ import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { replaceMarked } from '../../base/errors.ts';
 import { migrateAll } from '../cli/maintenance/migrate.ts';
 import { ConfigError } from '../../base/config/config.ts';
 import type { ClusterSettings } from '../../base/config/dev-defaults.ts';
@@ -79,7 +80,5 @@ function createTemporaryDirectory(defer: (task: () => Promise<void>) => void): s
 /** The local cluster's advice names the options of `quorate dev`. */
 function withOptionNames(error: unknown): unknown {
   if (!(error instanceof ClusterError)) return error;
-  return new ClusterError(
-    error.message.replace(/--data-dir( or QUORATE_DATA_DIR)?/, 'embedded.directory'),
-  );
+  return new ClusterError(replaceMarked(error.phrase, 'name', () => 'embedded.directory'));
 }

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { checkBound, checkKey } from '../metadata/keyspaces/key-checks.ts';
 import { keyAfter, prefixBounds } from '../../replication/placement/key-bounds.ts';
-import { badInput, StoreError } from '../../base/errors.ts';
+import { badInput, replaceMarked, StoreError } from '../../base/errors.ts';
 import type { IndexDefinition } from '../../replication/indexing/definition.ts';
 import { select, type Conditions, type Selection } from '../../replication/indexing/selection.ts';
 import { valuePrefix } from '../../replication/indexing/terms.ts';
@@ -64,7 +64,7 @@ export function parseSelection(index: IndexDefinition, args: ChangesArguments): 
       (name === 'from' || name === 'to') && typeof args[`${name}Value`] === 'string'
         ? `${name}Value`
         : String(name);
-    const message = error.message.replace(/(?<=(?:Argument|after) ")\w+/g, nameOf);
+    const message = replaceMarked(error.phrase, 'name', nameOf);
     const field = nameOf(error.details['field']);
     throw new StoreError(error.code, message, { ...error.details, field });
   }

@@ -1,4 +1,4 @@
-import { StoreError, type ErrorCode } from '../../base/errors.ts';
+import { asSentence, phrase, StoreError, type ErrorCode } from '../../base/errors.ts';
 import { regionSizes } from '../../replication/placement/regions.ts';
 
 export interface MemberState {
@@ -43,7 +43,7 @@ export function withRecoveryAdvice(error: unknown, members: readonly MemberState
   // System records have three copies, so in a larger cluster two replicas can be their majority.
   const lostRecordQuorum = unavailable(members).length > 1 && 'required' in error.details;
   if (!lacksMajority(members) && !lostRecordQuorum) return error;
-  const message = `${error.message.replace(/\.$/, '')}. ${recoveryAdvice(members)}.`;
+  const message = phrase`${asSentence(error.phrase)} ${recoveryAdvice(members)}.`;
   return new StoreError(error.code, message, error.details);
 }
 

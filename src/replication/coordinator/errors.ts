@@ -1,4 +1,4 @@
-import { StoreError } from '../../base/errors.ts';
+import { cannot, StoreError } from '../../base/errors.ts';
 import { InFlightLimitError, ListFenceError, StaleTopologyError } from '../replica/replica.ts';
 import { defaultInFlightLimits } from '../replica/guard/traffic.ts';
 import { inRegion, unmetGroup, type GroupQuorum } from './region-quorum.ts';
@@ -93,7 +93,11 @@ function initialStatus({ state }: Target['replica'], isRead: boolean): ReplicaSt
 export function overloaded({ verb, keyspace }: ErrorSubject): StoreError {
   return new StoreError(
     'OVERLOADED',
-    `Cannot ${phrases[verb]} keyspace "${keyspace}": the tenant has too many replica requests in flight. Retry later.`,
+    cannot(
+      phrases[verb],
+      keyspace,
+      'the tenant has too many replica requests in flight. Retry later.',
+    ),
     {
       limit: defaultInFlightLimits.calls,
       limitChars: defaultInFlightLimits.chars,
@@ -112,7 +116,11 @@ export function notAcceptedInTime(
 ): StoreError {
   return new StoreError(
     'OVERLOADED',
-    `Cannot ${phrases[verb]} keyspace "${keyspace}": ${details.alive} of ${details.perReplica.length} replicas are reachable, but none accepted the ${verb} before the deadline. Send fewer concurrent requests or increase "timeoutMs".`,
+    cannot(
+      phrases[verb],
+      keyspace,
+      `${details.alive} of ${details.perReplica.length} replicas are reachable, but none accepted the ${verb} before the deadline. Send fewer concurrent requests or increase "timeoutMs".`,
+    ),
     { ...details, retryAfterMs: overloadRetryMs },
   );
 }
@@ -120,7 +128,11 @@ export function notAcceptedInTime(
 export function quorumUnavailable(subject: ErrorSubject, details: Shortage, note = ''): StoreError {
   return new StoreError(
     'QUORUM_UNAVAILABLE',
-    `Cannot ${phrases[subject.verb]} keyspace "${subject.keyspace}": not enough replicas are reachable${inRegion(details.region)} (${details.alive} of ${details.perReplica.length}; ${details.required} required).${note}`,
+    cannot(
+      phrases[subject.verb],
+      subject.keyspace,
+      `not enough replicas are reachable${inRegion(details.region)} (${details.alive} of ${details.perReplica.length}; ${details.required} required).${note}`,
+    ),
     { ...details },
   );
 }
@@ -198,7 +210,11 @@ export function listFenceError(
   attempts: readonly Attempt<unknown>[],
 ): StoreError | undefined {
   if (!attempts.some(({ error }) => error instanceof ListFenceError)) return undefined;
-  const message = `Cannot write to keyspace "${keyspace}": the key has a list that is too long for a new index. Try again, so that the write is checked against that index.`;
+  const message = cannot(
+    'write to',
+    keyspace,
+    'the key has a list that is too long for a new index. Try again, so that the write is checked against that index.',
+  );
   const perReplica = attempts.map((attempt) => outcomeOf(attempt));
   return new StoreError('QUORUM_UNAVAILABLE', message, { perReplica });
 }

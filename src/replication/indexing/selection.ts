@@ -1,4 +1,4 @@
-import { badInput } from '../../base/errors.ts';
+import { badInput, marked, phrase } from '../../base/errors.ts';
 import { prefixBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
 import { collationAt, type Collation, type IndexDefinition } from './definition.ts';
@@ -64,7 +64,7 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
   const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', collation);
   if (compareKeys(lower, upper) > 0)
     throw badInput(
-      'Argument "from" sorts after "to". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".',
+      phrase`Argument "${marked('name', 'from')}" sorts after "${marked('name', 'to')}". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".`,
       'from',
     );
   return between(index, { from: base + lower, to: base + upper });
@@ -138,7 +138,7 @@ function checkShape({ name, fields }: IndexDefinition, conditions: Conditions): 
     (field) => conditions[field] !== undefined,
   );
   if (bound === undefined || equal.length < fields.length) return;
-  const message = `Argument "${bound}" has no field to apply to: "equal" already fixes every field of index "${name}" (${listed}).`;
+  const message = phrase`Argument "${marked('name', bound)}" has no field to apply to: "equal" already fixes every field of index "${name}" (${listed}).`;
   throw badInput(message, bound);
 }
 
@@ -151,7 +151,10 @@ const problems: Partial<Record<SkipReason, string>> = {
 function encodeArgument(text: string, field: keyof Conditions, collation: Collation): string {
   const encoded = encodeValue(collate(collation, parseValue(text)));
   if (typeof encoded === 'string') return encoded;
-  const subject = field === 'equal' ? 'A value in "equal"' : `Argument "${field}"`;
+  const subject =
+    field === 'equal' ? 'A value in "equal"' : phrase`Argument "${marked('name', field)}"`;
   const problem = problems[encoded.reason] ?? 'is a number whose exponent is out of range';
-  throw badInput(`${subject} ${problem}.`, field, { value: text.slice(0, 64).toWellFormed() });
+  throw badInput(phrase`${subject} ${problem}.`, field, {
+    value: text.slice(0, 64).toWellFormed(),
+  });
 }

@@ -1,6 +1,6 @@
 /** Keeps each version of a document so small that the concurrent versions of all its replicas can be merged. */
 import type { Sibling } from '../causality/cell.ts';
-import { badInput } from '../../base/errors.ts';
+import { badInput, cannot } from '../../base/errors.ts';
 import { baselineHeapBytes, heapLimitBytes } from '../../base/runtime/heap.ts';
 import { documentChars } from './merged-cell.ts';
 
@@ -32,7 +32,7 @@ export function checkMergeable(
   ) => {
     const limit = Math.floor(maxPerCell / Math.max(3, copies));
     if (sizeOf(next) <= Math.max(limit, ...previous.map(sizeOf))) return;
-    throw badInput(`Cannot write to keyspace "${keyspace}": ${problem(limit)}`, 'value', { limit });
+    throw badInput(cannot('write to', keyspace, problem(limit)), 'value', { limit });
   };
   check(
     partsOf,

@@ -66,7 +66,7 @@ export function redactError(
   const { writeId } = details;
   if (typeof writeId === 'string') kept.push(['writeId', issueWriteId(writeId)]);
   if (existingKey !== undefined) kept.push(['existingKey', existingKey]);
-  const message = redactMessage(error);
+  const message = code in publicMessages ? redactMessage(error) : error.phrase;
   return withoutStack(() => new StoreError(code, message, Object.fromEntries(kept)));
 }
 

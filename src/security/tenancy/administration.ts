@@ -2,7 +2,7 @@ import { isRegionalLevel } from '../../data/metadata/keyspaces/keyspace-regions.
 import type { AuthConfig } from '../../base/config/auth.ts';
 import { restrictsClaims } from '../../base/config/claim-restrictions.ts';
 import type { IdentityProvider } from '../../base/config/identity-providers.ts';
-import { StoreError } from '../../base/errors.ts';
+import { phrase, StoreError } from '../../base/errors.ts';
 import type { SchemaDirectory } from '../../data/schemas/pushes/schema-directory.ts';
 import type { Store } from '../../data/service/store.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
@@ -98,7 +98,7 @@ export class TenantAdministration {
       return await this.registry.replace(name, providers);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      const message = `Tenant "${name}" was created, but setting its identity providers failed; use updateTenant. ${error.message}`;
+      const message = phrase`Tenant "${name}" was created, but setting its identity providers failed; use updateTenant. ${error.phrase}`;
       throw new StoreError(error.code, message, { outcome: 'UNKNOWN', retryable: false });
     }
   }

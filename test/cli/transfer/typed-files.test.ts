@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
+import { textOf } from '../../../src/base/errors.ts';
 import {
   csvColumnsFormat,
   exactColumnsFormat,
@@ -393,7 +394,7 @@ describe('variants of one table', () => {
     '{"id":"a","ref":"b "}',
   ])('an ID with surrounding spaces causes a warning: %j', async (content) => {
     const notices = [];
-    const notify = (_kind, _line, message) => notices.push(message);
+    const notify = (_kind, _line, message) => notices.push(textOf(message));
     await Array.fromAsync(createRowReader({})(chunksOf(content), notify, thing));
     expect(notices).toEqual([expect.stringMatching(/^the key ".*spaces|the ID "b "/)]);
   });
@@ -585,10 +586,10 @@ test('unlabeled COPY text keeps its values, or a message names --format copy', (
     async (values, shape) => {
       const content = `id\ttext\n${values.map((one, at) => `k${at}\t${escape(one)}\n`).join('')}`;
       const messages = [];
-      const notify = (_kind, _line, message) => messages.push(message);
+      const notify = (_kind, _line, message) => messages.push(textOf(message));
       const reader = createRowReader({ key: 'id' });
       const rows = await Array.fromAsync(reader(chunksOf(content), notify, shape)).catch(
-        ({ message }) => void messages.push(message),
+        ({ message }) => void messages.push(textOf(message)),
       );
       const isNamed = messages.some((message) => message.includes('--format copy'));
       // Only a keyspace without a model may continue after a warning.

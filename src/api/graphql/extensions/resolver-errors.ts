@@ -25,12 +25,12 @@ export function toResolverError(error: unknown, { operation }: GraphQLResolveInf
   return new Error('a custom resolver failed', { cause: error });
 }
 
-function withUnknownOutcome({ code, message, details }: StoreError): StoreError {
+function withUnknownOutcome({ code, phrase, details }: StoreError): StoreError {
   // Resolving one write as NEVER would not show that the whole field had no effect.
   const rest = Object.entries(details).filter(
     ([name]) => !['retryAfterMs', 'writeId'].includes(name),
   );
-  return new StoreError(code, message, { ...Object.fromEntries(rest), ...mayHaveRun });
+  return new StoreError(code, phrase, { ...Object.fromEntries(rest), ...mayHaveRun });
 }
 
 /** Returns the code of a custom field's error, for metrics and the audit log. */

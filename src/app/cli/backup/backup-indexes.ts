@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { asSentence, textOf } from '../../../base/errors.ts';
 import { formatPath } from '../../../base/config/coerce.ts';
 import { indexSchema } from '../../../base/config/indexes.ts';
 import { validate } from '../../../base/config/validate.ts';
@@ -70,8 +71,8 @@ export function checkIndexes(record: BackupRecord): void {
   const result = validate(indexesSchema, indexes);
   const [problem] = 'data' in result ? findIndexProblems(result.data) : result.problems;
   if (!problem) return;
-  const reason = `${formatPath(['indexes', ...problem.path])}: ${problem.message.replace(/\.$/, '')}`;
+  const reason = `${formatPath(['indexes', ...problem.path])}: ${textOf(asSentence(problem.message))}`;
   throw new InvalidBackup(
-    printable(`The backup of keyspace ${tenant}/${name} cannot be restored. ${reason}.`),
+    printable(`The backup of keyspace ${tenant}/${name} cannot be restored. ${reason}`),
   );
 }

@@ -1,16 +1,20 @@
+import { asSentence, textOf, type Phrase } from '../../../base/errors.ts';
 import { UsageError } from '../args.ts';
 
 export class FileError extends Error {
   readonly line: number;
   /** The message without the line number. */
   readonly problem: string;
+  /** `problem` with its marks. */
+  readonly markedProblem: Phrase;
   /** The column or field at fault, if the error has one. */
   readonly column: string | undefined;
 
-  constructor(line: number, message: string, column?: string) {
-    const problem = message.replace(/\.?$/, '.');
-    super(`Line ${line}: ${problem}`);
-    this.problem = problem;
+  constructor(line: number, message: Phrase, column?: string) {
+    const problem = asSentence(message);
+    super(`Line ${line}: ${textOf(problem)}`);
+    this.problem = textOf(problem);
+    this.markedProblem = problem;
     this.name = 'FileError';
     this.line = line;
     this.column = column;

@@ -1,3 +1,4 @@
+import { textOf, type Phrase } from '../../../base/errors.ts';
 import { printable } from '../output/printable.ts';
 import { formatCount } from '../output/progress.ts';
 
@@ -18,7 +19,7 @@ export type NoticeKind =
   | 'keys in conflict';
 
 /** Reports a warning that does not stop the import. */
-export type Notify = (kind: NoticeKind, line: number, message: string) => void;
+export type Notify = (kind: NoticeKind, line: number, message: Phrase) => void;
 
 export const maxPrintedPerKind = 10;
 
@@ -34,7 +35,7 @@ export class Notices {
   readonly notify: Notify = (kind, line, message) => {
     const count = this.count(kind) + 1;
     this.#counts.set(kind, count);
-    if (count <= maxPrintedPerKind) this.#print(`Line ${line}: ${printable(message)}\n`);
+    if (count <= maxPrintedPerKind) this.#print(`Line ${line}: ${printable(textOf(message))}\n`);
   };
 
   /** Counts notices that come after the printed ones. */

@@ -1,3 +1,11 @@
+import {
+  marked,
+  phrase,
+  replaceMarked,
+  StoreError,
+  textOf,
+  type Phrase,
+} from '../../../base/errors.ts';
 import { nestingDepth, rootSource } from '../../../base/json/source.ts';
 import type { Field } from '../../../data/models/model.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
@@ -35,7 +43,8 @@ export function checkRow({ line, key, versions }: Row): void {
   try {
     checkKey(key);
   } catch (error) {
-    throw new FileError(line, (error as Error).message.replace('Argument "key"', 'the key'));
+    if (!(error instanceof StoreError)) throw error;
+    throw new FileError(line, textOf(replaceMarked(error.phrase, 'name', () => 'the key')));
   }
   for (const json of versions) checkDepth(json, line, maxDepth);
 }
@@ -49,6 +58,11 @@ export function checkDepth(json: string, line: number, limit: number): void {
 /** Quotes text from the file for a message. */
 export function excerpt(text: string): string {
   return JSON.stringify(truncate(text, 40));
+}
+
+/** Adds a sentence that recommends an option of `quorate import`. A seed has no options, and omits the sentence. */
+export function withOptionAdvice(problem: Phrase, advice: string): Phrase {
+  return phrase`${problem}${marked('option', `. ${advice}`)}`;
 }
 
 /** Quotes a column name for a suggested option, so that pasting it into a shell runs nothing. */

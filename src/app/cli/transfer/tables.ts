@@ -1,3 +1,4 @@
+import { withOptionAdvice } from './row.ts';
 import { truncate } from '../output/printable.ts';
 import { looseName } from './columns.ts';
 import { FileError } from './decode.ts';
@@ -22,7 +23,10 @@ export class TableChoice {
     if (this.#chosen !== undefined)
       throw new FileError(
         line,
-        `the tables "${this.#chosen}" and "${name}" both match. Pass --table with the full name of one`,
+        withOptionAdvice(
+          `the tables "${this.#chosen}" and "${name}" both match`,
+          'Pass --table with the full name of one',
+        ),
       );
     this.#chosen = name;
     return true;
@@ -34,7 +38,10 @@ export class TableChoice {
     const name = this.#wanted ?? this.#model;
     const problem = name === undefined ? 'the file holds tables' : `no table is named "${name}"`;
     const found = truncate(this.#names.map((other) => `"${other}"`).join(', '), 400);
-    throw new FileError(1, `${problem}; found ${found || 'none'}. Pass --table NAME to choose one`);
+    throw new FileError(
+      1,
+      withOptionAdvice(`${problem}; found ${found || 'none'}`, 'Pass --table NAME to choose one'),
+    );
   }
 
   #matches(name: string): boolean {

@@ -1,4 +1,4 @@
-import { badInput } from '../../../base/errors.ts';
+import { badInput, marked, phrase, type Phrase } from '../../../base/errors.ts';
 
 const maxKeyBytes = 1_024;
 
@@ -9,7 +9,7 @@ const maxKeyBytes = 1_024;
 export function checkKey(key: string, field = 'key'): string {
   if (key === '')
     throw badInput(
-      `Argument "${field}" is empty. A key must be 1 to ${maxKeyBytes} bytes long.`,
+      phrase`${argument(field)} is empty. A key must be 1 to ${maxKeyBytes} bytes long.`,
       field,
       { limit: maxKeyBytes, value: '' },
     );
@@ -26,15 +26,20 @@ export function isValidKey(text: string): boolean {
 export function checkBound(text: string, field: string): string {
   if (!text.isWellFormed())
     throw badInput(
-      `Argument "${field}" is not well-formed Unicode: it contains a lone surrogate.`,
+      phrase`${argument(field)} is not well-formed Unicode: it contains a lone surrogate.`,
       field,
     );
   if (text.includes('\0'))
-    throw badInput(`Argument "${field}" must not contain a NUL character.`, field);
+    throw badInput(phrase`${argument(field)} must not contain a NUL character.`, field);
   const bytes = Buffer.byteLength(text);
   if (bytes > maxKeyBytes) {
-    const message = `Argument "${field}" is too long: ${bytes} bytes of UTF-8 (limit ${maxKeyBytes}).`;
+    const message = phrase`${argument(field)} is too long: ${bytes} bytes of UTF-8 (limit ${maxKeyBytes}).`;
     throw badInput(message, field, { limit: maxKeyBytes, value: `${text.slice(0, 32)}…` });
   }
   return text;
+}
+
+/** An import has no arguments, so it replaces both words. */
+function argument(field: string): Phrase {
+  return marked('name', `Argument "${field}"`);
 }

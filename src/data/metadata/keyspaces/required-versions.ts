@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { createLwwCell, lastWriteWins } from '../../../replication/causality/convergence.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError } from '../../../base/errors.ts';
 import type { CellRef } from '../../../replication/replica/cell-ref.ts';
 import type { GuardedReplica } from '../../../replication/replica/guard/guarded-replica.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
@@ -88,6 +88,6 @@ function refOf({ tenant, storageName }: Keyspace): CellRef {
 }
 
 function unavailable({ name }: Keyspace, reason: string): StoreError {
-  const message = `Cannot write to keyspace "${name}": ${reason}. Retry later, or at another gateway.`;
+  const message = cannot('write to', name, `${reason}. Retry later, or at another gateway.`);
   return new StoreError('QUORUM_UNAVAILABLE', message, { required: 1, alive: 0 });
 }

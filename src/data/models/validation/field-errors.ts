@@ -1,4 +1,11 @@
-import { StoreError } from '../../../base/errors.ts';
+import {
+  joinPhrases,
+  marked,
+  phrase,
+  StoreError,
+  textOf,
+  type Phrase,
+} from '../../../base/errors.ts';
 import type { Bounds, RecordShape } from '../model.ts';
 
 /** A value that fails a `@check` or a counter's bound. A form can show `message` beside the field at `path`. */
@@ -21,23 +28,27 @@ export function invalidFieldsError(
   fields: readonly FieldError[],
   key?: string,
 ): StoreError {
-  const problems = fields.slice(0, maxDescribed).map(describe);
-  if (fields.length > maxDescribed) problems.push(`And ${fields.length - maxDescribed} more.`);
   const details = { field: fields[0]?.path, fields, keyspace: name, ...(key && { key }) };
-  return new StoreError(
-    'BAD_USER_INPUT',
-    `The write does not fit model ${name}. ${problems.join(' ')}`,
-    details,
-  );
+  return new StoreError('BAD_USER_INPUT', describeFields(name, fields, maxDescribed), details);
 }
 
 /** Returns an error's message with every failing field, for a reader who does not get `details`. */
 export function fullMessageOf({ message, details }: StoreError): string {
-  const rest = (details['fields'] as readonly FieldError[] | undefined)?.slice(maxDescribed) ?? [];
-  if (rest.length === 0) return message;
-  return message.replace(/And \d+ more\.$/, () => rest.map(describe).join(' '));
+  const { fields = [] } = details as { readonly fields?: readonly FieldError[] };
+  // Only `invalidFieldsError` lists this many.
+  if (fields.length <= maxDescribed) return message;
+  return textOf(describeFields(String(details['keyspace']), fields, Infinity));
 }
 
-function describe({ path, message }: FieldError): string {
-  return `Field "${path}": ${message.replace(/[^.!?]$/, '$&.')}`;
+function describeFields(model: string, fields: readonly FieldError[], limit: number): Phrase {
+  const problems = fields
+    .slice(0, limit)
+    .map(({ path, message }) => phrase`Field "${marked('field', path)}": ${punctuate(message)}`);
+  if (fields.length > limit) problems.push(`And ${fields.length - limit} more.`);
+  return phrase`The write does not fit model ${model}. ${joinPhrases(problems, ' ')}`;
+}
+
+/** The text may come from a `@check`, whose author can end it in any way. */
+function punctuate(text: string): string {
+  return text.replace(/[^.!?]$/, '$&.');
 }

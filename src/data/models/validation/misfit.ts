@@ -1,4 +1,4 @@
-import { StoreError } from '../../../base/errors.ts';
+import { marked, phrase, StoreError, type Phrase } from '../../../base/errors.ts';
 import { canonicalDecimal, isDecimal } from '../../../base/json/decimal.ts';
 import { exactScalars, isDecimalType, isStoredForm } from '../exact-scalars.ts';
 import type { ExactScalarName, Field, FieldType, RecordShape, ScalarName } from '../model.ts';
@@ -167,13 +167,13 @@ function listNames(names: readonly string[]): string {
   return names.length > maxListedNames ? `${listed}, …` : listed;
 }
 
-export function describeMisfit({ path, problem }: Misfit): string {
-  return path === '' ? `the value ${problem}` : `field "${path}" ${problem}`;
+export function describeMisfit({ path, problem }: Misfit): Phrase {
+  return path === '' ? `the value ${problem}` : phrase`field "${marked('field', path)}" ${problem}`;
 }
 
 /** `field` is the path of the record's field, and `key` is set if the caller knows it. */
 export function misfitError({ name }: RecordShape, misfit: Misfit, key?: string): StoreError {
-  const message = `The write does not fit model ${name}: ${describeMisfit(misfit)}.`;
+  const message = phrase`The write does not fit model ${name}: ${describeMisfit(misfit)}.`;
   const details = { field: misfit.path === '' ? 'value' : misfit.path, keyspace: name };
   return new StoreError('BAD_USER_INPUT', message, { ...details, ...(key && { key }) });
 }

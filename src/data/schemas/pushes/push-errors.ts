@@ -1,4 +1,4 @@
-import { StoreError } from '../../../base/errors.ts';
+import { phrase, StoreError } from '../../../base/errors.ts';
 import type { SchemaProblem } from '../../models/model.ts';
 import { plural } from '../../../base/runtime/plural.ts';
 import type { PushChange } from './push-api.ts';
@@ -30,10 +30,10 @@ export function versionConflict(version: number, expected: number): StoreError {
   );
 }
 
-export function pushInterrupted({ code, message, details }: StoreError): StoreError {
+export function pushInterrupted({ code, phrase: cause, details }: StoreError): StoreError {
   return new StoreError(
     code,
-    `The push was interrupted, and may be partly applied. A gateway resumes it automatically. Push again to see the result. ${message}`,
+    phrase`The push was interrupted, and may be partly applied. A gateway resumes it automatically. Push again to see the result. ${cause}`,
     { ...details, outcome: 'UNKNOWN' },
   );
 }

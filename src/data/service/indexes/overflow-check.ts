@@ -1,6 +1,6 @@
 /** Keeps users from creating overflow entries, which every query of an index has to read. */
 import type { PlacedKey } from '../../../replication/coordinator/plan.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, marked, phrase, StoreError } from '../../../base/errors.ts';
 import {
   indexLimits,
   wildcard,
@@ -62,7 +62,11 @@ function tooLongError({ name, model }: Keyspace, key: string, index: IndexInput)
   const path = model ? (listOf(index) ?? []).join('.') : pointer.replace(/\/\*(\/.*)?$/, '');
   return new StoreError(
     'BAD_USER_INPUT',
-    `Cannot write to keyspace "${name}": the list in field "${path}" would be too long for index "${index.name}" (${listLimits}). Shorten it, or store one record per item.`,
+    cannot(
+      'write to',
+      name,
+      phrase`the list in field "${marked('field', path)}" would be too long for index "${index.name}" (${listLimits}). Shorten it, or store one record per item.`,
+    ),
     { field: path, fields: [{ path, message: 'Has too many items.' }], keyspace: name, key },
   );
 }

@@ -1,5 +1,5 @@
 import type { Plan } from '../../../replication/coordinator/plan.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { phrase, StoreError } from '../../../base/errors.ts';
 import type { Level } from '../../metadata/levels.ts';
 
 /** Like `withSessionErrors`, for a page that needs other regions only because of its session. */
@@ -22,7 +22,7 @@ export async function withSessionErrors<T>(reading: Promise<T>): Promise<T> {
     if (!isQuorumError) throw error;
     throw new StoreError(
       'SESSION_UNSATISFIED',
-      `This session requires a majority read of the key, which failed. ${error.message}`,
+      phrase`This session requires a majority read of the key, which failed. ${error.phrase}`,
       { behind: error.details['perReplica'] },
     );
   }

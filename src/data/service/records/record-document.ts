@@ -1,5 +1,5 @@
 import type { DocumentSchema } from '../../../replication/coordinator/write/change.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { phrase, StoreError, textOf } from '../../../base/errors.ts';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import { namesIn } from '../../../base/json/pointer.ts';
 import { declaredRecord } from '../../models/declared-members.ts';
@@ -96,7 +96,7 @@ function checkCreated({ ref, shape, edits }: RecordChange, after: string): void 
   // A put has been checked already, and is written in full.
   const misfit = edits && findRecordMisfit(shape, after);
   if (!misfit) return;
-  const advice = `The changes cannot create it, because ${describeMisfit(misfit)}. Write the whole record first.`;
+  const advice = `The changes cannot create it, because ${textOf(describeMisfit(misfit))}. Write the whole record first.`;
   throw notFoundError(ref, advice);
 }
 
@@ -129,7 +129,7 @@ function checkLimit(field: Field, old: unknown, value: unknown): string | undefi
 function resultError({ ref, edits }: RecordChange, misfit: Misfit): StoreError {
   const details = { ...ref, field: misfit.path };
   if (edits) {
-    const message = `The changes would leave ${recordName(ref)} invalid: ${describeMisfit(misfit)}.`;
+    const message = phrase`The changes would leave ${recordName(ref)} invalid: ${describeMisfit(misfit)}.`;
     return new StoreError('BAD_USER_INPUT', message, details);
   }
   // A put needs no guard, so its writer may be unable to read the record. The message must not describe it.

@@ -1,4 +1,4 @@
-import { badInput, StoreError } from '../../../base/errors.ts';
+import { badInput, marked, phrase, StoreError } from '../../../base/errors.ts';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import { checkPointer } from '../../../replication/merging/path-checks.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
@@ -46,7 +46,7 @@ function tooManyChangesError(
 ): StoreError {
   const groups = [...Map.groupBy(changes, ({ path }) => path.slice(1))];
   const [path] = groups.reduce((most, next) => (next[1].length > most[1].length ? next : most));
-  const message = `The update has too many changes, most of them to field "${path}": ${changes.length} (limit ${maxBatchSize}). Each added or removed element counts as one. Split them across several updates.`;
+  const message = phrase`The update has too many changes, most of them to field "${marked('field', path)}": ${changes.length} (limit ${maxBatchSize}). Each added or removed element counts as one. Split them across several updates.`;
   const fields = [{ path, message: `One update can make at most ${maxBatchSize} changes.` }];
   const details = {
     field: path,

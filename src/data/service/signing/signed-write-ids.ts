@@ -39,7 +39,7 @@ export function withSignedWriteIds(store: StoreLayer, signer: Signer): Store {
     const signed = await signFailure(caller, target, writeId);
     // `resolveWrite` needs the key too, which the client does not know if the gateway generated it.
     const { keyspace, key } = target;
-    return new StoreError(error.code, error.message, { ...details, keyspace, key, ...signed });
+    return new StoreError(error.code, error.phrase, { ...details, keyspace, key, ...signed });
   }
 
   async function signBatch(caller: Caller, keyspace: string, batch: BatchResult) {

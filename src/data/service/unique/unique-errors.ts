@@ -1,4 +1,4 @@
-import { badInput, StoreError } from '../../../base/errors.ts';
+import { badInput, joinPhrases, marked, phrase, StoreError } from '../../../base/errors.ts';
 import {
   indexLimits,
   wildcard,
@@ -29,7 +29,8 @@ export function uniqueViolation(
         .filter((name) => name !== wildcard)
         .join('.'),
     );
-    const message = `Another ${keyspace} already has this ${names.map((name) => `"${name}"`).join(' and ')}, which must be unique${note}. Nothing was written. Use another value, or change that record first.`;
+    const quoted = names.map((name) => phrase`"${marked('field', name)}"`);
+    const message = phrase`Another ${keyspace} already has this ${joinPhrases(quoted, ' and ')}, which must be unique${note}. Nothing was written. Use another value, or change that record first.`;
     const taken =
       names.length > 1 ? 'This combination is already taken.' : 'This value is already taken.';
     return new StoreError('UNIQUE_VIOLATION', message, {

@@ -29,7 +29,7 @@ import {
   write as mintAndForward,
   type ReplicatedWrite,
 } from '../../../replication/coordinator/write/write.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
 import { documentFingerprints } from '../../../replication/merging/merged-cell.ts';
 import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
@@ -546,7 +546,11 @@ async function findContext(
     return ordinaryPart(cells.reduce(join, emptyCell));
   throw new StoreError(
     'QUORUM_UNAVAILABLE',
-    `Cannot write to keyspace "${key.keyspace}": no reachable replica has the version that the context was read from. Retry later, or read the key again and use the new context.`,
+    cannot(
+      'write to',
+      key.keyspace,
+      'no reachable replica has the version that the context was read from. Retry later, or read the key again and use the new context.',
+    ),
     {
       required: key.targets.length,
       alive: cells.length,

@@ -7,7 +7,7 @@ import {
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import { replicateCell } from '../../../replication/coordinator/read/read-covering.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
 import { namesIn } from '../../../base/json/pointer.ts';
 import type { RecordShape } from '../../models/model.ts';
@@ -169,7 +169,11 @@ async function checkNotParent(deps: CascadeWriteDeps, known: Keyspace, plan: Pla
     mirroredKeyspaces(directory, tenant) ??
     (await directory.list(tenant, { need: 1, writeBack: false }));
   if (!linksOf(keyspaces).some(({ parent }) => parent.name === name)) return;
-  const message = `Cannot write to keyspace "${name}": creating a deleted parent again needs a majority of the replicas.`;
+  const message = cannot(
+    'write to',
+    name,
+    'creating a deleted parent again needs a majority of the replicas.',
+  );
   throw new StoreError('QUORUM_UNAVAILABLE', message);
 }
 

@@ -22,7 +22,7 @@ import {
   withCreation,
   type DocumentChange,
 } from '../../../replication/coordinator/write/compose-document.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError } from '../../../base/errors.ts';
 import { sameJson } from '../../../base/json/equal.ts';
 import { testsValue } from '../../../replication/merging/edit.ts';
 import { latestExpiry } from '../../../replication/merging/lifetime.ts';
@@ -115,9 +115,9 @@ export function evaluate(write: PreparedWrite, state: Cell, time: Time): Step {
 
 /** The writer of a transaction needs to know which of its keys would cross a bound. */
 function withKeyIfOutOfBounds(error: StoreError, { keyspace, key }: PreparedWrite): StoreError {
-  const { code, message, details } = error;
+  const { code, phrase, details } = error;
   if (!('fields' in details)) return error;
-  return new StoreError(code, message, { keyspace: keyspace.name, key: key.ref.key, ...details });
+  return new StoreError(code, phrase, { keyspace: keyspace.name, key: key.ref.key, ...details });
 }
 
 function decide(write: PreparedWrite, state: Cell, time: Time): Step {
@@ -334,7 +334,11 @@ function keepUnseen({ write, change, before, unseen, time }: Encounter): Step | 
 function staleContextError(before: Entry): StoreError {
   return new StoreError(
     'CONFLICT',
-    `Cannot write to keyspace "${before.keyspace.name}": the key has a version that the write's context does not cover, and the access rules do not allow keeping both. Read the key again and write with the new context.`,
+    cannot(
+      'write to',
+      before.keyspace.name,
+      "the key has a version that the write's context does not cover, and the access rules do not allow keeping both. Read the key again and write with the new context.",
+    ),
     { ...refOf(before), unseen: before.live.length },
   );
 }

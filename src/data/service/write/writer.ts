@@ -1,5 +1,5 @@
 import { uncertainDocumentName, uncertainName } from '../../../replication/causality/write-id.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { asSentence, phrase, StoreError } from '../../../base/errors.ts';
 import { mayHaveModel } from '../../metadata/keyspaces/model-guards.ts';
 import { policies } from '../../metadata/policies.ts';
 import { writeByConsensus, type WriterDeps } from './by-consensus.ts';
@@ -67,10 +67,11 @@ function withCutOffAdvice(
   { raisedBy }: Route,
   error: StoreError,
 ): StoreError {
-  const { code, message, details } = error;
+  const { code, details } = error;
   const lacksGlobalMajority = code === 'QUORUM_UNAVAILABLE' && details.region === undefined;
   if (!raisedBy || !lacksGlobalMajority || !isLocal(key, nearestMajority(key, plan))) return error;
-  return new StoreError(code, `${message} ${cutOffAdvice[raisedBy]}`, details);
+  const advice = cutOffAdvice[raisedBy];
+  return new StoreError(code, phrase`${error.phrase} ${advice}`, { ...details, advice });
 }
 
 /**
@@ -81,11 +82,11 @@ function withWriteId(
   { change, startedUs, keyspace, plan }: PreparedWrite,
   error: StoreError,
 ): StoreError {
-  const { code, message, details } = error;
+  const { code, details } = error;
   const { writeId: originalId } = details;
   if (typeof originalId !== 'string') return error;
   const fail = (writeId: string, advice: string) =>
-    new StoreError(code, `${message.replace(/\.$/, '')}. ${advice}`, { ...details, writeId });
+    new StoreError(code, phrase`${asSentence(error.phrase)} ${advice}`, { ...details, writeId });
   if (policies[keyspace.conflicts].merges) {
     const untilUs = startedUs + Math.ceil((plan.deadlineMs - plan.startMs) * 1_000);
     const advice =

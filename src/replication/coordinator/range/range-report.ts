@@ -1,4 +1,4 @@
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError } from '../../../base/errors.ts';
 import { IndexNotReadyError, StaleTopologyError } from '../../replica/replica.ts';
 import { overloaded, regionDetail } from '../errors.ts';
 import { votersOf, type Plan } from '../plan.ts';
@@ -68,7 +68,11 @@ function classifyRangeError(
     return new StoreError('INDEX_BUILDING', message, { keyspace, ...details, alive });
   }
   if (verdict === 'unreachable' && hasNoTimeout) {
-    const message = `Cannot read a range from keyspace "${keyspace}": not enough replicas are reachable${inRegion(region)} for some keys (${required} required).`;
+    const message = cannot(
+      'read a range from',
+      keyspace,
+      `not enough replicas are reachable${inRegion(region)} for some keys (${required} required).`,
+    );
     return new StoreError('QUORUM_UNAVAILABLE', message, { ...details, alive });
   }
   const message = `Range read from keyspace "${keyspace}" timed out: not enough replicas responded${inRegion(region)} for some keys (${required} required).`;

@@ -1,6 +1,6 @@
 import { emptyCell, type Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError } from '../../../base/errors.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { converge } from '../../repair/read-repair.ts';
 import type { StoredCell } from '../../replica/replica.ts';
@@ -120,7 +120,11 @@ async function replicateOnce(
 function sessionUnsatisfied(key: PlacedKey, round: Round<StoredCell>): StoreError {
   return new StoreError(
     'SESSION_UNSATISFIED',
-    `Cannot read from keyspace "${key.keyspace}": no reachable replica has the version that this session has already seen. Retry later, or read without the session token.`,
+    cannot(
+      'read from',
+      key.keyspace,
+      'no reachable replica has the version that this session has already seen. Retry later, or read without the session token.',
+    ),
     {
       behind: round.attempts.map((attempt) =>
         outcomeOf(attempt, attempt.status === 'OK' ? 'STALE' : attempt.status),

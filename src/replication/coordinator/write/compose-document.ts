@@ -15,7 +15,7 @@ import type { Dot } from '../../causality/dot.ts';
 import { nextCounter } from '../../causality/minting.ts';
 import { includes, withDot } from '../../causality/version-vector.ts';
 import { recordIdOf } from '../../causality/write-id.ts';
-import { badInput, StoreError } from '../../../base/errors.ts';
+import { badInput, cannot, StoreError } from '../../../base/errors.ts';
 import { childPath } from '../../../base/json/pointer.ts';
 import { memberTexts } from '../../../base/json/source.ts';
 import { counterTypesOf } from '../../merging/counter-limits.ts';
@@ -321,6 +321,10 @@ function* checkDocument(
 function checkSize(value: string, { keyspace, maxValueBytes: limit, schema }: MergingChange): void {
   const bytes = Buffer.byteLength(schema?.countedText?.(value, limit) ?? value);
   if (bytes <= limit) return;
-  const message = `Cannot write to keyspace "${keyspace}": the document would be too large (${bytes} bytes; limit ${limit}). Split it across several keys.`;
+  const message = cannot(
+    'write to',
+    keyspace,
+    `the document would be too large (${bytes} bytes; limit ${limit}). Split it across several keys.`,
+  );
   throw badInput(message, 'value', { limit, value: bytes, givesDocumentSize: true });
 }

@@ -1,4 +1,9 @@
-import { fencedRetryError, idempotencyMismatchError, StoreError } from '../../../base/errors.ts';
+import {
+  cannot,
+  fencedRetryError,
+  idempotencyMismatchError,
+  StoreError,
+} from '../../../base/errors.ts';
 import {
   NeverSentError,
   InFlightLimitError,
@@ -198,7 +203,11 @@ function notAppliedError(key: PlacedKey, plan: Plan, all: readonly Attempt<unkno
   const perReplica = all.map((attempt) => outcomeOf(attempt));
   const details = { required: plan.need, alive: reachable.length, perReplica };
   if (all.some(({ error }) => error instanceof UniqueIndexFenceError)) {
-    const message = `Cannot write to keyspace "${key.keyspace}": it has a new unique index that this gateway has not loaded yet. Retry in a few seconds, at LINEARIZABLE.`;
+    const message = cannot(
+      'write to',
+      key.keyspace,
+      'it has a new unique index that this gateway has not loaded yet. Retry in a few seconds, at LINEARIZABLE.',
+    );
     return new StoreError('QUORUM_UNAVAILABLE', message, details);
   }
   const subject = { verb: 'write', keyspace: key.keyspace } as const;
@@ -217,7 +226,11 @@ function tooManySiblings(
     : `would exceed the size limit for concurrent versions (${chars} characters stored; limit ${maxSiblingChars})`;
   return new StoreError(
     'TOO_MANY_SIBLINGS',
-    `Cannot write to keyspace "${key.keyspace}": the key ${problem}. Read the key, merge its siblings, and put the result with the returned context.`,
+    cannot(
+      'write to',
+      key.keyspace,
+      `the key ${problem}. Read the key, merge its siblings, and put the result with the returned context.`,
+    ),
     { limit: isCountLimit ? maxSiblings : maxSiblingChars, versions, chars },
   );
 }

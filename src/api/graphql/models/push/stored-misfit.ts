@@ -1,3 +1,4 @@
+import { textOf } from '../../../../base/errors.ts';
 import type { Field, FieldType, RecordShape } from '../../../../data/models/model.ts';
 import { findFieldErrors } from '../../../../data/models/validation/field-checker.ts';
 import {
@@ -14,7 +15,7 @@ const hint =
 export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType<RecordCheck> {
   const { fields } = shape;
   const misfit = findObjectMisfit(shape, { fields, path: '' }, onlyFields(shape, fields, value));
-  if (misfit) return { message: `${describeMisfit(misfit)}.`, hint };
+  if (misfit) return { message: `${textOf(describeMisfit(misfit))}.`, hint };
   const [failed] = findFieldErrors(shape, value);
   if (!failed) return undefined;
   return {

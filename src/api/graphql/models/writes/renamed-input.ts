@@ -1,5 +1,5 @@
 /** Translates between the names in a mutation's input and the members of a stored record. */
-import { badInput, StoreError } from '../../../../base/errors.ts';
+import { badInput, replaceMarked, StoreError } from '../../../../base/errors.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
 import { namedTypeOf } from '../../../../data/models/field-types.ts';
 import type { Field, Model, RecordShape } from '../../../../data/models/model.ts';
@@ -49,13 +49,9 @@ export function withInputNames<Thrown>(
 ): Thrown | StoreError {
   if (!apiShape || !(error instanceof StoreError) || error.outcome === 'UNKNOWN') return error;
   const { code, details } = error;
-  const names = new Map<string, string>();
-  const rename = (path: string): string => {
-    const named = inputPath(apiShape, path, input);
-    names.set(path, named);
-    return named;
-  };
   const { field, fields } = details;
+  if (field === undefined && fields === undefined) return error;
+  const rename = (path: string): string => inputPath(apiShape, path, input);
   const renamed = {
     // A violation of a unique index lists all of its fields.
     ...(typeof field === 'string' && { field: field.split(', ').map(rename).join(', ') }),
@@ -65,13 +61,9 @@ export function withInputNames<Thrown>(
       ),
     }),
   };
-  if (names.size === 0) return error;
-  const message = error.message.replace(quotedField, (path) => names.get(path) ?? path);
+  const message = replaceMarked(error.phrase, 'field', rename);
   return new StoreError(code, message, { ...details, ...renamed });
 }
-
-/** Matches a field's path in the messages of checks and of unique indexes. */
-const quotedField = /(?<=(?:ield|has this|" and) ")[^"]+(?=")/g;
 
 function inputPath(shape: RecordShape, path: string, input: unknown): string {
   let fields: readonly Field[] | undefined = shape.fields;

@@ -1,3 +1,5 @@
+import { PhrasedError } from '../../../../base/errors.ts';
+
 /** The positions of year, month and day in a date. */
 const orders = { dmy: [2, 1, 0], mdy: [2, 0, 1], ymd: [0, 1, 2] } as const;
 
@@ -13,7 +15,7 @@ export interface DateOptions {
 }
 
 /** A cell that is invalid, or cannot be read without guessing. The message names the option that decides it. */
-export class CellError extends Error {}
+export class CellError extends PhrasedError {}
 
 const date =
   /^(\d{1,4})([./-])(\d{1,2})\2(\d{1,4})(?:,? +(\d{1,2}):(\d{2})(?::(\d{2}))?(?:[ \u202f]?([ap])m)?)?$/i;

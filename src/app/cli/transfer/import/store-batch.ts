@@ -1,7 +1,8 @@
+import { asSentence } from '../../../../base/errors.ts';
 import type { Clock } from '../../../../base/runtime/clock.ts';
 import type { Random } from '../../../../base/runtime/random.ts';
 import type { Notify } from '../notices.ts';
-import { excerpt, type Row } from '../row.ts';
+import { excerpt, withOptionAdvice, type Row } from '../row.ts';
 import { readKeys, type StoredState } from '../stored-keys.ts';
 import { retryTimeoutMs, retryTransient, retryDelay } from '../transient-errors.ts';
 import { withKeptFields } from './absent-fields.ts';
@@ -138,7 +139,9 @@ function planWrites(
       context.notify(
         'kept expiry times',
         row.line,
-        `keeping the expiry of ${expiry}. Pass --clear-expiry to remove it.`,
+        asSentence(
+          withOptionAdvice(`keeping the expiry of ${expiry}`, 'Pass --clear-expiry to remove it'),
+        ),
       );
     else
       context.notify(

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { replaceMarked, textOf } from '../../../../base/errors.ts';
 import { parseValue } from '../../../../replication/indexing/encoding.ts';
 import { uniqueTermsOf } from '../../../../replication/indexing/terms.ts';
 import type { CliContext } from '../../context.ts';
@@ -27,9 +28,6 @@ export interface SeedTableOptions {
   readonly indexes: readonly IndexData[];
   readonly ctx: CliContext;
 }
-
-/** Matches a last sentence that recommends an option of `quorate import`, which `quorate dev` does not have. */
-const optionAdvice = / (?:Pass|If it is midnight in another zone, pass) --[^]*$/;
 
 /** Imports the records of one model. The importer reads them as JSON Lines, so a row's line is its record's number. */
 export class SeedTable {
@@ -97,8 +95,8 @@ export class SeedTable {
     return unwritten;
   }
 
-  readonly #notify: Notify = (_kind, line, problem) =>
-    this.#options.ctx.printErr(`${this.#describe({ line, problem })}\n`);
+  readonly #notify: Notify = (_kind, line, markedProblem) =>
+    this.#options.ctx.printErr(`${this.#describe({ line, markedProblem })}\n`);
 
   /** Returns the messages of an error that records have caused, and rethrows any other error. */
   #explain(error: unknown): readonly string[] {
@@ -109,10 +107,12 @@ export class SeedTable {
     return [...listed.map((problem) => this.#describe(problem)), ...(unlisted > 0 ? [more] : [])];
   }
 
-  #describe({ line, problem }: Pick<FileError, 'line' | 'problem'>): string {
+  #describe({ line, markedProblem }: Pick<FileError, 'line' | 'markedProblem'>): string {
     const { file, model, records } = this.#options;
     const { id = '', offset = 0 } = records[line - 1] ?? {};
-    const text = problem.replace(optionAdvice, '').replace(/^(in )?column "/, '$1field "');
+    // `quorate dev` lacks the options of `quorate import`, and a seed has fields instead of columns.
+    const withoutOptions = replaceMarked(markedProblem, 'option', () => '');
+    const text = textOf(replaceMarked(withoutOptions, 'name', () => 'field'));
     return file.describe({ offset, message: `${model} ${id}: ${text}` });
   }
 }

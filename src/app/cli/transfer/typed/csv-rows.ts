@@ -1,3 +1,4 @@
+import { phrase } from '../../../../base/errors.ts';
 import { exactExpiry, exportedExpiry, indexOfColumn } from '../columns.ts';
 import { fromTextCell } from '../csv/cells.ts';
 import type { Origin } from '../csv/origin.ts';
@@ -76,5 +77,5 @@ function checkStrays({ strays }: ModelTable, { line, cells }: CsvRecord): void {
   const all = shellQuote([first, ...others].map(({ name }) => name).join(','));
   const more =
     others.length > 0 ? `. To leave out all columns that do not fit, pass --ignore ${all}` : '';
-  throw new FileError(line, first.problem + more);
+  throw new FileError(line, phrase`${first.problem}${more}`);
 }

@@ -4,7 +4,7 @@
  * Sources: the PostgreSQL manual, "Array Input and Output Syntax", and the CQL reference, "Data Types".
  */
 import { CellError } from '../csv/dates.ts';
-import { excerpt } from '../row.ts';
+import { excerpt, withOptionAdvice } from '../row.ts';
 
 /** An item is its text, null, or an inner list. */
 export type ListItem = string | null | readonly ListItem[];
@@ -111,7 +111,10 @@ export class ListReader {
     if (isSpaced || this.#quotes === 'single') return set;
     if (!set) return array;
     throw new CellError(
-      `the apostrophes in ${excerpt(text)} may be quotes, as in Cassandra, or text, as in Postgres. Pass --list-quotes single if they are quotes, or --list-quotes double`,
+      withOptionAdvice(
+        `the apostrophes in ${excerpt(text)} may be quotes, as in Cassandra, or text, as in Postgres`,
+        'Pass --list-quotes single if they are quotes, or --list-quotes double',
+      ),
     );
   }
 

@@ -1,3 +1,4 @@
+import { marked, phrase, type Phrase } from '../../../../base/errors.ts';
 import { objectText } from '../../../../base/json/tree.ts';
 import type { Field, FieldType, RecordShape } from '../../../../data/models/model.ts';
 import { mustBeStored } from '../../../../data/models/validation/misfit.ts';
@@ -17,7 +18,7 @@ import { CellError, type DateOrder } from '../csv/dates.ts';
 import { FileError } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
-import { excerpt, shellQuote, type FieldPath, type Row } from '../row.ts';
+import { excerpt, shellQuote, withOptionAdvice, type FieldPath, type Row } from '../row.ts';
 import { matchPaths, printPath } from './field-names.ts';
 import { ValueReader, idOfNumber, isText, type ValueFormat } from './values.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
@@ -49,7 +50,7 @@ interface Column {
 export interface Stray {
   readonly name: string;
   readonly index: number;
-  readonly problem: string;
+  readonly problem: Phrase;
   readonly isId?: true;
 }
 
@@ -112,7 +113,7 @@ export class ModelTable {
         return read();
       } catch (error) {
         if (!(error instanceof CellError)) throw error;
-        problems.push(new FileError(line, `column "${name}": ${error.message}`, name));
+        problems.push(new FileError(line, phrase`${columnName(name)}: ${error.phrase}`, name));
         return undefined;
       }
     };
@@ -147,21 +148,23 @@ export class ModelTable {
     const field = path.at(-1);
     const ignore = `--ignore ${shellQuote(name)}`;
     const remedy = `Pass --map ${shellQuote(name)}=FIELD, or ${ignore}`;
-    const stray = (problem: string, more?: Pick<Stray, 'isId'>): void =>
-      void this.strays.push({ name, index, problem: `column "${name}" ${problem}`, ...more });
+    const stray = (finding: string, more?: Pick<Stray, 'isId'>): void => {
+      const problem = withOptionAdvice(phrase`${columnName(name)} ${finding}`, remedy);
+      this.strays.push({ name, index, problem, ...more });
+    };
     const rival = this.#columns.find((other) => overlap(other.path, path));
-    if (paths.length > 1) stray(`may be field ${paths.map(printPath).join(' or ')}. ${remedy}`);
+    if (paths.length > 1) stray(`may be field ${paths.map(printPath).join(' or ')}`);
     else if (field && rival)
-      stray(`and column "${rival.name}" both fill field "${printPath(path)}". ${remedy}`);
+      stray(`and column "${rival.name}" both fill field "${printPath(path)}"`);
     else if (field)
       this.#columns.push({ name, index, path, field, reader: this.#createReader(name) });
     else if (this.#keyIndexes.includes(index) || index === this.#expiryIndex) return;
     else if (looseName(target) === 'id')
-      stray(`differs from the key, and a record stores no other ID. ${remedy}`, { isId: true });
+      stray('differs from the key, and a record stores no other ID', { isId: true });
     else {
       const fields = truncate(shape.fields.map(currentName).join(', '), 200);
       const subject = target === name ? 'is' : `is mapped to "${target}", which is`;
-      stray(`${subject} not a field of ${shape.name} (${fields}). ${remedy}`);
+      stray(`${subject} not a field of ${shape.name} (${fields})`);
     }
   }
 
@@ -170,7 +173,8 @@ export class ModelTable {
     const [, order = dates] = [...dateColumns].find(([column]) => isNamed(name, column)) ?? [];
     let hasWarned = false;
     return new ValueReader(shape, { ...this.#options, dates: order }, (message) => {
-      if (!hasWarned) notify('unusual values', this.#line, `in column "${name}", ${message}.`);
+      if (!hasWarned)
+        notify('unusual values', this.#line, phrase`in ${columnName(name)}, ${message}.`);
       hasWarned = true;
     });
   }
@@ -178,7 +182,10 @@ export class ModelTable {
   #readKeyPart(name: string, input: Input): string {
     if (input && 'json' in input && /^[[{]/.test(input.json))
       throw new CellError(
-        `a key must be a string or a number; got ${truncate(input.json, 40)}. Pass --unwrap for a MongoDB or DynamoDB export`,
+        withOptionAdvice(
+          `a key must be a string or a number; got ${truncate(input.json, 40)}`,
+          'Pass --unwrap for a MongoDB or DynamoDB export',
+        ),
       );
     const key = this.#isNull(name, idType, input) ? '' : plainText(input);
     if (key === '') throw new CellError('the key is empty');
@@ -212,7 +219,10 @@ export class ModelTable {
     if (!isText(type) || textColumns.some((column) => isNamed(name, column))) return false;
     if (text === '\\N') return true;
     throw new CellError(
-      `${excerpt(text)} may be text or a missing value. Pass --null ${text}, or --null '' if only empty cells are missing`,
+      withOptionAdvice(
+        `${excerpt(text)} may be text or a missing value`,
+        `Pass --null ${text}, or --null '' if only empty cells are missing`,
+      ),
     );
   }
 
@@ -245,6 +255,11 @@ export class ModelTable {
     }
     return isEmpty ? undefined : objectText(texts);
   }
+}
+
+/** A seed calls it a field. */
+function columnName(name: string): Phrase {
+  return phrase`${marked('name', 'column')} "${name}"`;
 }
 
 /** Returns true if one path starts with the other. */

@@ -1,5 +1,5 @@
 import { CellError } from '../csv/dates.ts';
-import { excerpt } from '../row.ts';
+import { excerpt, withOptionAdvice } from '../row.ts';
 
 type DecimalSign = 'comma' | 'point';
 
@@ -46,12 +46,17 @@ export class NumberReader {
     // Databases write fractions such as 1.234 with a point, whatever the locale.
     const isFraction = point?.includes('.') && !isInteger && !hasSemicolons;
     if (comma !== undefined && point !== undefined && !isFraction)
-      throw new CellError(`${excerpt(input)} may be ${comma} or ${point}. ${advice}`);
+      throw new CellError(
+        withOptionAdvice(`${excerpt(input)} may be ${comma} or ${point}`, advice),
+      );
     const sign = point === undefined ? 'comma' : 'point';
     this.#first ??= { sign, text: input };
     if (this.#first.sign === sign) return point ?? comma;
     throw new CellError(
-      `${excerpt(input)} has another decimal sign than ${excerpt(this.#first.text)} above it. ${advice}`,
+      withOptionAdvice(
+        `${excerpt(input)} has another decimal sign than ${excerpt(this.#first.text)} above it`,
+        advice,
+      ),
     );
   }
 

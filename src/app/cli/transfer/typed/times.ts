@@ -2,7 +2,7 @@
 import { exactScalars } from '../../../../data/models/exact-scalars.ts';
 import { CellError, withCentury, type DateOptions } from '../csv/dates.ts';
 import { fromUnixTime } from '../expiry.ts';
-import { excerpt } from '../row.ts';
+import { excerpt, withOptionAdvice } from '../row.ts';
 import { parseOffset, type TimeZone } from './time-zone.ts';
 
 export interface TimeFormat extends DateOptions {
@@ -41,7 +41,10 @@ export function readDate(text: string, format: TimeFormat): string | undefined {
   throw new CellError(
     timeZone
       ? `${problem}, and is not midnight in ${timeZone.name}`
-      : `${problem}. If it is midnight in another zone, pass --time-zone with that zone, such as Europe/Berlin`,
+      : withOptionAdvice(
+          problem,
+          'If it is midnight in another zone, pass --time-zone with that zone, such as Europe/Berlin',
+        ),
   );
 }
 
@@ -61,14 +64,20 @@ export function readDateTime(text: string, format: TimeFormat): string | undefin
 function toInstant(localMs: number, text: string, { timeZone, dst }: TimeFormat): number {
   if (!timeZone)
     throw new CellError(
-      `${excerpt(text)} has no time zone. Pass --time-zone with a zone such as UTC or Europe/Berlin`,
+      withOptionAdvice(
+        `${excerpt(text)} has no time zone`,
+        'Pass --time-zone with a zone such as UTC or Europe/Berlin',
+      ),
     );
   const { instants, isGap } = timeZone.instantsOf(localMs);
   if (instants.length === 1 || dst !== undefined)
     return dst === 'later' ? Math.max(...instants) : Math.min(...instants);
   const [earlier, later] = instants.map((instant) => new Date(instant).toISOString());
   throw new CellError(
-    `${excerpt(text)} ${isGap ? 'does not exist' : 'occurs twice'} in ${timeZone.name}, because the clocks change. Pass --dst earlier for ${earlier}, or --dst later for ${later}`,
+    withOptionAdvice(
+      `${excerpt(text)} ${isGap ? 'does not exist' : 'occurs twice'} in ${timeZone.name}, because the clocks change`,
+      `Pass --dst earlier for ${earlier}, or --dst later for ${later}`,
+    ),
   );
 }
 
@@ -114,7 +123,12 @@ function parseDay(text: string, { dates, firstYear }: TimeFormat): string | unde
     throw new CellError(`${excerpt(text)} is not a valid date for --dates ${dates}`);
   const days = [...new Set(chosen?.length ? chosen : orders.flatMap(readIn))];
   if (days.length < 2) return days[0];
-  throw new CellError(`${excerpt(text)} may be ${days.join(' or ')}. Pass --dates dmy, mdy or ymd`);
+  throw new CellError(
+    withOptionAdvice(
+      `${excerpt(text)} may be ${days.join(' or ')}`,
+      'Pass --dates dmy, mdy or ymd',
+    ),
+  );
 }
 
 /** Converts an English name such as `Jan` or `JANUARY`. Returns other text unchanged. */

@@ -1,3 +1,4 @@
+import type { Phrase } from '../../../../base/errors.ts';
 import { parseDecimal, parseInteger } from '../../../../base/json/decimal.ts';
 import {
   elementTexts,
@@ -14,7 +15,7 @@ import { isRounded } from '../columns.ts';
 import { isJson } from '../csv/cells.ts';
 import { CellError } from '../csv/dates.ts';
 import { oneLine } from '../json/one-line.ts';
-import { excerpt, maxDepth } from '../row.ts';
+import { excerpt, maxDepth, withOptionAdvice } from '../row.ts';
 import { matchFields, matchName } from './field-names.ts';
 import { ListReader, type ListFormat, type ListItem } from './lists.ts';
 import { NumberReader, type NumberFormat } from './numbers.ts';
@@ -175,7 +176,7 @@ export class ValueReader {
   }
 
   #fail(type: FieldType, found: string): never {
-    throw new CellError(`expected ${this.#describe(type)}; got ${found}${adviceFor(type, found)}`);
+    throw new CellError(withAdvice(`expected ${this.#describe(type)}; got ${found}`, type, found));
   }
 
   #describe(type: FieldType): string {
@@ -186,16 +187,22 @@ export class ValueReader {
   }
 }
 
-function adviceFor(type: FieldType, found: string): string {
+function withAdvice(problem: string, type: FieldType, found: string): Phrase {
   if (/^"(?:-|#?N\/?A|NaN|NaT|None|nil|-?infinity|0000-00-00[^"]*)"$/i.test(found))
-    return `. Pass --null '${found.slice(1, -1)}' if it stands for a missing value`;
+    return withOptionAdvice(
+      problem,
+      `Pass --null '${found.slice(1, -1)}' if it stands for a missing value`,
+    );
   if (type.kind === 'list' && /^"[^[{]/.test(found))
-    return ". Pass --list-separator ',' if the items are separated by commas";
+    return withOptionAdvice(
+      problem,
+      "Pass --list-separator ',' if the items are separated by commas",
+    );
   if (type.kind === 'list' && /^"\[[^\]]*\]\s*[^\s",\]]/.test(found))
-    return '. If the brackets are part of the first item, put that item in double quotes';
+    return `${problem}. If the brackets are part of the first item, put that item in double quotes`;
   if (type.kind === 'scalar' && type.name.startsWith('Date') && /^"\d{5}(?:[.,]\d+)?"$/.test(found))
-    return '. Format the column as dates in the spreadsheet, and save the file again';
-  return found.startsWith('{"$') ? '. Pass --unwrap mongodb' : '';
+    return `${problem}. Format the column as dates in the spreadsheet, and save the file again`;
+  return found.startsWith('{"$') ? withOptionAdvice(problem, 'Pass --unwrap mongodb') : problem;
 }
 
 /** Returns the stored form of a number that is written with a decimal point, or undefined if it does not fit. */
