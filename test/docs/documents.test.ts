@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { isCommand } from '../../src/app/cli/help.ts';
 import { deadLinks } from '../support/markdown-links.ts';
+import { parts } from '../tidy/layers.ts';
+import { missingSourceFiles } from './paths.ts';
 
 /** Checks that the links and commands in Markdown files exist. */
 const root = new URL('../../', import.meta.url).pathname;
@@ -42,6 +44,32 @@ test('every command that a page mentions exists', () => {
     unknownCommands(textOf(path)).map((name) => `${path}: ${name}`),
   );
   expect(unknown).toEqual([]);
+});
+
+test('every source file that the design notes name exists', () => {
+  const missingIn = missingSourceFiles(root);
+  const notes = documents.filter((path) => /^(ARCHITECTURE|docs\/internals\/)/.test(path));
+  expect(
+    notes.flatMap((path) => missingIn(textOf(path)).map((file) => `${path}: ${file}`)),
+  ).toEqual([]);
+  expect(missingIn('`causality/cell.ts`, `service/cell.ts`')).toEqual(['service/cell.ts']);
+});
+
+test('ARCHITECTURE.md shows the layers that the structure test enforces', () => {
+  const table = textOf('ARCHITECTURE.md')
+    .split('\n## ')[1]!
+    .match(/^\|.*`.*/gm)!;
+  const shown = table.map((row) =>
+    row
+      .split('|')
+      .slice(1, 3)
+      .join()
+      .match(/[\w.-]+/g),
+  );
+  const enforced = Object.entries(parts).flatMap(([part, rows]) =>
+    rows.map((folders, index) => (index === 0 ? [part, ...folders] : folders)),
+  );
+  expect(shown).toEqual(enforced);
 });
 
 test('control: dead links and unknown commands are detected', () => {
