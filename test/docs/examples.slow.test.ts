@@ -7,15 +7,11 @@ import { type Example, parseExamples } from './examples/parse.ts';
 import { findMissingPrograms, gatewaySetupOf, runExamples } from './examples/runner.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const textOf = (path: string): string => readFileSync(root + path, 'utf8');
-// The README's first example stops two databases, so it gets its own cluster.
-const headline = textOf('README.md').split('\n## A typed schema')[0]!;
-const read = (path: string): string =>
-  textOf(path).replace(headline, (text) => text.replace(/.+/g, ''));
-const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root })
+const read = (path: string): string => readFileSync(root + path, 'utf8');
+const pages = globSync('docs/**/*.md', { cwd: root })
   .filter(
     (path) =>
-      /^(README|docs\/quick-start|docs\/guides\/.*)\.md$/.test(path) ||
+      /^docs\/(quick-start|guides\/.*)\.md$/.test(path) ||
       /^<!-- test: page -->$/m.test(read(path)),
   )
   .toSorted();
@@ -58,7 +54,8 @@ for (const page of pages) {
   );
 }
 
-test('the first example of README.md works', async () => {
+// The README's last example stops two databases, so it gets its own cluster.
+test('the examples of README.md work', async () => {
   const dev = await startDevCluster();
   try {
     const link = {
@@ -68,7 +65,7 @@ test('the first example of README.md works', async () => {
       argument: '',
       code: `ln -s '${dev.data}' .quorate`,
     };
-    const examples = parseExamples(headline);
+    const examples = parseExamples(read('README.md'));
     expect(examples.at(-1)?.expected).toContain('QUORUM_UNAVAILABLE');
     await runExamples([link, ...examples], dev.origin);
   } finally {
