@@ -1,10 +1,8 @@
 import { readFileSync, readdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import type { run } from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { axeViolations, hasBrowser, launchBrowser } from '../support/browser.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { runProgram, type RunningProgram } from '../support/process.ts';
 import { Quorate, type ServedGateway } from '../support/quorate.ts';
@@ -302,16 +300,4 @@ async function settled(...pages: Page[]): Promise<Record<'items' | 'likes', stri
   }, 30_000);
   const { items, likes } = all[0]!;
   return { items, likes };
-}
-
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-
-/** Returns one line per axe violation. */
-async function axeViolations(page: Page): Promise<string[]> {
-  await page.evaluate(axe);
-  return page.evaluate(async () => {
-    const { axe: checker } = globalThis as never as { axe: { run: typeof run } };
-    const { violations } = await checker.run(document);
-    return violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
-  });
 }

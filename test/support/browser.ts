@@ -6,9 +6,9 @@ import { chromium, type Browser, type Locator, type Page } from 'playwright-core
 import type { Edge } from './edge.ts';
 
 const named = process.env['CHROMIUM'];
-const places = named
-  ? [named]
-  : ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
+// The headless shell comes first: a full browser also draws its own toolbars and menus for every page.
+const programs = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
+const places = named ? [named] : programs.map((program) => `/usr/bin/${program}`);
 
 export const chromiumPath = places.find((place) => existsSync(place));
 
@@ -27,6 +27,9 @@ export const browserTest = hasBrowser() ? test : test.skip;
 const args = [
   '--no-sandbox',
   '--disable-gpu',
+  '--disable-software-rasterizer',
+  // A test's page closes before optimized code or parallel collections would repay their cost.
+  '--js-flags=--no-maglev --no-turbofan --single-threaded-gc --min-semi-space-size=16',
   '--disable-background-networking',
   '--disable-component-update',
   '--disable-sync',
@@ -57,10 +60,10 @@ export async function openPage(
   page.on('console', (message) => {
     if (message.text().includes('Content Security Policy')) problems.push(message.text());
   });
-  await page.route('**/*', (route) => {
-    const url = route.request().url();
-    if (url.startsWith(`${edge.origin}/`) || /^(data|blob):/.test(url)) return route.continue();
-    blocked.push(url);
+  // With a pattern instead of a function, the allowed requests do not wait for a handler.
+  const elsewhere = new RegExp(`^(?!${edge.origin.replaceAll('.', '\\.')}/|data:|blob:)`);
+  await page.route(elsewhere, (route) => {
+    blocked.push(route.request().url());
     return route.abort();
   });
   return { page, blocked, problems };
@@ -81,10 +84,16 @@ export const overflowPixels = (page: Page): Promise<number> =>
 /** Returns one line per axe violation, optionally checking only `rules`. */
 export async function axeViolations(page: Page, rules?: readonly string[]): Promise<string[]> {
   const script = createRequire(import.meta.url).resolve('axe-core/axe.min.js');
-  await page.evaluate(readFileSync(script, 'utf8'));
+  if (!(await page.evaluate(() => 'axe' in globalThis)))
+    await page.evaluate(readFileSync(script, 'utf8'));
   return page.evaluate(async (runOnly) => {
     const { axe: checker } = globalThis as never as { axe: { run: typeof run } };
-    const { violations } = await checker.run(document, runOnly ? { runOnly: [...runOnly] } : {});
+    // Every rule still runs on every element. This only keeps axe from describing the elements that pass.
+    const { violations } = await checker.run(document, {
+      resultTypes: ['violations'],
+      selectors: false,
+      ...(runOnly && { runOnly: [...runOnly] }),
+    });
     return violations.flatMap(({ id, nodes }) =>
       nodes.map(({ html }) => `${id}: ${html.slice(0, 200)}`),
     );
