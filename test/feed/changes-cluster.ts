@@ -1,6 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join as pathOf } from 'node:path';
+import { rmSync } from 'node:fs';
 import pg from 'pg';
 import { type Cell, emptyCell } from '../../src/replication/causality/cell.ts';
 import { decodeCell, digestOf, encodeCell } from '../../src/replication/causality/cell-codec.ts';
@@ -26,6 +24,7 @@ import { silentLog } from '../../src/base/runtime/log.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { systemRandom } from '../../src/base/runtime/random.ts';
 import { copiedDatabases } from '../support/copied-database.ts';
+import { makeDataDirectory } from '../support/data-directory.ts';
 import { generousTimeouts } from '../support/timeouts.ts';
 
 export const ids = ['replica-1', 'replica-2', 'replica-3'] as const;
@@ -48,7 +47,7 @@ export class ChangesCluster {
   }
 
   static async start(): Promise<ChangesCluster> {
-    const directory = mkdtempSync(pathOf(tmpdir(), 'quorate-changes-'));
+    const directory = makeDataDirectory('quorate-changes-');
     const provider = embeddedProvider({
       dataDirectory: directory,
       clock: systemClock,

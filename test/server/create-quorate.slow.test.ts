@@ -1,12 +1,11 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import express from 'express';
 import { loadLocalReplicas } from '../../src/app/local-cluster/data-directory.ts';
 import { GraphQLError, StoreError, createQuorate } from '../../src/app/server/server.ts';
+import { makeDataDirectory } from '../support/data-directory.ts';
 import { addresses } from '../support/edge.ts';
 import { processesIn } from '../support/process.ts';
 import { connectSocket } from '../support/socket.ts';
@@ -14,7 +13,7 @@ import { mount } from './mounts.ts';
 import * as shop from './shop.ts';
 import { generousTimeouts as timeouts } from '../support/timeouts.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-library-'));
+const directory = makeDataDirectory('quorate-library-');
 let quorate;
 beforeAll(async () => {
   quorate = await createQuorate({ embedded: { replicas: 1, directory }, timeouts, ...shop });

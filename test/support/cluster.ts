@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type pg from 'pg';
 import { type LocalCluster, createReplicaSpecs } from '../../src/app/local-cluster/cluster.ts';
+import { makeDataDirectory } from './data-directory.ts';
 import { dockerProvider } from './docker-cluster.ts';
 import { EmbeddedCluster, embeddedProvider } from '../../src/app/local-cluster/embedded-cluster.ts';
 import { externalProvider } from './external-cluster.ts';
@@ -53,7 +53,7 @@ export interface TestCluster extends LocalCluster {
  * QUORATE_TEST_CLUSTER=docker selects containers.
  */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'quorate-test-'));
+  const dataDirectory = makeDataDirectory('quorate-test-');
   const endWatch = stopDatabasesOnExit(dataDirectory);
   const cluster = await start(dataDirectory, options);
   const { replicas } = cluster;

@@ -1,12 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDataDirectory } from './data-directory.ts';
 import { runProgram } from './process.ts';
 import { generousTimeouts } from './timeouts.ts';
 
 /** Runs `quorate dev` on a free port, with its data in a temporary directory. */
 export async function startDevCluster(options = []) {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-dev-'));
+  const directory = makeDataDirectory('quorate-dev-');
   const [data, config] = [join(directory, 'data'), join(directory, 'timeouts.json')];
   writeFileSync(config, JSON.stringify({ timeouts: generousTimeouts }));
   const args = ['dev', '--port', '0', '--data-dir', data, '--config', config, ...options];

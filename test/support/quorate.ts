@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ConfigInput } from '../../src/base/config/config.ts';
+import { makeDataDirectory } from './data-directory.ts';
 import { addresses, type Edge } from './edge.ts';
 import { runProgram, type RunningProgram } from './process.ts';
 import { generousTimeouts } from './timeouts.ts';
@@ -13,7 +13,7 @@ export interface ServedGateway extends Edge {
 
 /** Runs the `quorate` command in child processes. */
 export class Quorate {
-  readonly directory = mkdtempSync(join(tmpdir(), 'quorate-served-'));
+  readonly directory = makeDataDirectory('quorate-served-');
   readonly #running: RunningProgram[] = [];
 
   /** Writes a configuration file and returns its path. Timeouts that it omits are generous. */
