@@ -6,7 +6,6 @@ import { createExecutableSchema } from '../src/api/graphql/schema.ts';
 import { keyspaceFor } from '../src/data/models/model-keyspace.ts';
 import { systemClock } from '../src/base/runtime/clock.ts';
 import { systemRandom } from '../src/base/runtime/random.ts';
-import { withOverrides } from '../test/simulation/controls/stores.ts';
 import { openOverMemory } from '../test/support/over-memory.ts';
 import { liveHeapBytes } from './harness/live-heap.ts';
 import { keyAt } from './harness/load.ts';
@@ -48,14 +47,12 @@ async function fill(): Promise<void> {
 
 /** Calls `beforePage` before each read of the store. */
 async function summarize({ filter, aggregates }, beforePage = () => {}): Promise<void> {
-  const observed =
-    (method) =>
-    (...args) => {
-      beforePage();
-      return store[method](...args);
-    };
+  const scan = (call, request) => {
+    beforePage();
+    return store.scan(call, request);
+  };
   const runner = createQueryRunner({
-    store: withOverrides(store, { range: observed('range'), find: observed('find') }),
+    store: { ...store, scan },
     caller,
     clock: systemClock,
     random: systemRandom,
@@ -66,7 +63,11 @@ async function summarize({ filter, aggregates }, beforePage = () => {}): Promise
     openWorkspace: () => new GatewayBudget().openWorkspace(),
   });
   const query = { model: 'Like', filter, order: [] };
-  const [{ count }] = await runner.summaries([query], { aggregates }, { level: 'QUORUM' });
+  const [{ count }] = await runner.summaries(
+    [query],
+    { aggregates },
+    { caller, options: { level: 'QUORUM' } },
+  );
   if (count !== recordCount) throw new Error(`counted ${count} of ${recordCount} records`);
 }
 

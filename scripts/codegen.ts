@@ -15,7 +15,7 @@ const config: CodegenConfig = {
       config: {
         contextType: './request-context.ts#RequestContext',
         // `guardFields` passes this as the root value.
-        rootValueType: `${store}#ConsistencyOptions`,
+        rootValueType: `${store}#Call`,
         // The descriptions are in schema.graphql; a copy would only double every diff.
         disableDescriptions: true,
         defaultScalarType: 'unknown',

@@ -29,8 +29,8 @@ test("a user's own range stays in memory when a hidden key is written", () =>
     await here.put(bob, 'users/bob/note', 1);
     const page = await here.range(ada, { prefix: 'users/ada/' }, bounded);
     expect([keysOf(page), page.receipt.answered]).toEqual([['users/ada/note'], 0]);
-    const uncached = { ...bounded, refusesStale: true };
-    expect((await here.range(ada, { prefix: 'users/ada/' }, uncached)).receipt.answered).toBe(2);
+    const fresh = await here.range(ada, { prefix: 'users/ada/' }, bounded, { refusesStale: true });
+    expect(fresh.receipt.answered).toBe(2);
   }));
 
 test('a range that comes partly from memory does not claim to overlap with writes', () => {
@@ -66,8 +66,8 @@ test.each(cases)('a %s of %s sees a removed membership', (read, key) =>
       await here.index('byBoard', ['/board']);
       await there.join('1/bob');
       await there.put(admin, key, { board: '1' }, { level: 'LINEARIZABLE' });
-      const isVisible = async (options) => {
-        const reading = here.call(read)(bob, reads[read](key), options);
+      const isVisible = async (scope) => {
+        const reading = here.call(read)(bob, reads[read](key), {}, scope);
         if ((await codeOf(reading)) === 'FORBIDDEN') return false;
         const { entry, entries = [entry], edges } = await reading;
         return edges ? edges.length > 0 : entries[0].live.length > 0;

@@ -47,8 +47,8 @@ describe('rows read', () => {
       await here.join('team/ada');
       await here.fill(3, (n) => [`k${n}`, { owner: 'team', n }]);
       await world.sleep(500);
-      const receiptOf = async (options) => ({
-        ...(await here.call(read)(ada, args, options)).receipt,
+      const receiptOf = async (scope) => ({
+        ...(await here.call(read)(ada, args, {}, scope)).receipt,
         elapsedMs: 0,
       });
       const onMiss = await receiptOf({ bypassesCache: true });
@@ -84,7 +84,7 @@ test('a list that refuses stale lookups waits for one round of polls, and sees a
       // A poll must start after the request, and virtual time stands still between them.
       const startMs = clock.monotonicMs() - 1;
       const horizon = { startMs, sinceMs: startMs };
-      const page = await find(ada, query('team'), { refusesStale: true, horizon });
+      const page = await find(ada, query('team'), {}, { refusesStale: true, horizon });
       return {
         keys: keysOf(page),
         isHit: here.scans.at(-1).receipt.validated,
@@ -111,7 +111,7 @@ test.each(['QUORUM', 'ONE'])("just after a removal, a model's list at %s is empt
     await there.put(admin, 'k', { owner: 'team' }, all);
     const list = () => {
       const startMs = world.gateways[0].assembled.deps.clock.monotonicMs();
-      return find(ada, query('team'), { level, horizon: { startMs, sinceMs: startMs } });
+      return find(ada, query('team'), { level }, { horizon: { startMs, sinceMs: startMs } });
     };
     expect(keysOf(await list())).toEqual(['k']);
     await there.leave('team/ada');

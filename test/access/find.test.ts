@@ -7,8 +7,8 @@ const withIndex = (body, settings = {}) =>
   withAccess(async (cluster) => {
     const { here, world } = cluster;
     await here.index('byN', ['/n']);
-    const find = (caller, args = {}, options = {}) =>
-      here.call('find')(caller, { index: 'byN', ...asConditions(args) }, options);
+    const find = (caller, args = {}, options = {}, scope = {}) =>
+      here.call('find')(caller, { index: 'byN', ...asConditions(args) }, options, scope);
     await body({ ...cluster, world, find });
   }, settings);
 
@@ -124,13 +124,13 @@ describe('find', () => {
   test('rules see values that the client did not select, and hidden ones use no response size', () =>
     withIndex(async ({ here, find }) => {
       await here.put(ada, 'posts/1', { owner: 'ada', n: 1 });
-      const { edges } = await find(ada, {}, { omitValues: true });
+      const { edges } = await find(ada, { omitValues: true });
       expect(edges.map(({ entry }) => entry.live[0].value)).toEqual(['']);
       const sizes = [];
       const responseSize = { add: (bytes) => sizes.push(bytes) };
-      await find(bob, {}, { responseSize });
+      await find(bob, {}, {}, { responseSize });
       expect(sizes).toEqual([]);
-      await find(ada, {}, { responseSize });
+      await find(ada, {}, {}, { responseSize });
       expect(sizes).toHaveLength(1);
     }));
 

@@ -50,14 +50,14 @@ describe('get', () => {
   test('a rule sees values that the client did not select, and hidden ones use no response size', () =>
     withAccess(async ({ here }) => {
       await here.put(ada, 'posts/1', { owner: 'ada' });
-      const { entry } = await here.get(ada, 'posts/1', { omitValues: true });
+      const { entry } = await here.call('get')(ada, { key: 'posts/1', omitValues: true });
       expect(entry.live.map(({ value }) => value)).toEqual(['']);
       const sizes = [];
       const responseSize = { add: (bytes) => sizes.push(bytes) };
-      await here.get(bob, 'posts/1', { responseSize });
-      await here.range(bob, { prefix: 'posts/' }, { responseSize });
+      await here.get(bob, 'posts/1', {}, { responseSize });
+      await here.range(bob, { prefix: 'posts/' }, {}, { responseSize });
       expect(sizes).toEqual([]);
-      await here.get(ada, 'posts/1', { responseSize });
+      await here.get(ada, 'posts/1', {}, { responseSize });
       expect(sizes).toHaveLength(1);
     }));
 

@@ -64,7 +64,7 @@ describe.each([
         const shown = async (options, inQuery) => {
           const startMs = clock.monotonicMs();
           const horizon = inQuery ? { startMs, sinceMs: startMs } : undefined;
-          const reading = there.call(kind)(ada, requests[kind], { ...options, horizon });
+          const reading = there.call(kind)(ada, requests[kind], options, { horizon });
           const entries = await reading.then(entriesOf, ({ code }) => {
             expect(code).toBe('FORBIDDEN');
             return [];
@@ -112,9 +112,9 @@ describe.each([
       const { store } = world.gateways[1].assembled;
       const { getMany } = store;
       let lookups = 0;
-      store.getMany = (caller, args, options) => {
+      store.getMany = (caller, args, options, scope) => {
         if (args.keyspace === 'members') lookups++;
-        return getMany(caller, args, options);
+        return getMany(caller, args, options, scope);
       };
       const rows = await follow(there, ada, { snapshot: true });
       await world.sleep(300);

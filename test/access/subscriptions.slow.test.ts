@@ -48,7 +48,7 @@ describe('under key rules', () => {
 
 test('after the opening bookmark, no gateway reads under earlier rules', () =>
   withAccess(async ({ world, here, there }) => {
-    const read = (gateway) => codeOf(gateway.get(ada, 'boards/1/a', { refusesStale: true }));
+    const read = (gateway) => codeOf(gateway.get(ada, 'boards/1/a', {}, { refusesStale: true }));
     await here.join('1/ada');
     await world.sleep(2_000);
     expect(await read(there)).toBe('OK');

@@ -49,8 +49,8 @@ function connect({ assembled, feed }, options) {
   const { store } = access;
   const call =
     (method) =>
-    (caller, args, consistency = {}) =>
-      store[method](caller, { keyspace: 'app', ...args }, consistency);
+    (caller, args, consistency = {}, scope = {}) =>
+      store[method](caller, { keyspace: 'app', ...args }, consistency, scope);
   const put = (caller, key, value, { level, ...args } = {}) =>
     call('put')(caller, { key, value: JSON.stringify(value), ...args }, { level });
   return {
@@ -60,7 +60,7 @@ function connect({ assembled, feed }, options) {
     scans,
     feed: access.protectFeed(feed),
     rules: access.rules,
-    get: (caller, key, consistency) => call('get')(caller, { key }, consistency),
+    get: (caller, key, consistency, scope) => call('get')(caller, { key }, consistency, scope),
     range: call('range'),
     delete: (caller, key, args) => call('delete')(caller, { key, ...args }),
     index: (name, fields) => store.createIndex(admin, 'app', { name, fields }),

@@ -47,10 +47,10 @@ export const valuesIn = ({ entries }) =>
 
 function extend(gateway, world) {
   const { store } = gateway;
-  const transact = (caller, args, options = {}) =>
-    store.transact(caller, { checks: [], writes: [], ...args }, options);
-  const snapshot = (caller, names, options = {}) =>
-    store.snapshot(caller, { keys: names.map(ref) }, options);
+  const transact = (caller, args, options = {}, scope = {}) =>
+    store.transact(caller, { checks: [], writes: [], ...args }, options, scope);
+  const snapshot = (caller, names, options = {}, scope = {}) =>
+    store.snapshot(caller, { keys: names.map(ref) }, options, scope);
   const stored = async (...names) => valuesIn(await snapshot(admin, names));
   const isLocked = async (name) =>
     (await store.copies(admin, ref(name), {})).every(({ cell }) => intentOf(cell));

@@ -237,13 +237,17 @@ describe("a user's snapshot", () => {
   test('checks values that the client did not select, and hidden ones use no response size', () =>
     withTransactions(async ({ here }) => {
       await here.put(ada, 'posts/1', { owner: 'ada' });
-      const { entries } = await here.snapshot(ada, ['posts/1'], { omitValues: true });
+      const { entries } = await here.store.snapshot(
+        ada,
+        { keys: [ref('posts/1')], omitValues: true },
+        {},
+      );
       expect(entries[0].live.map(({ value }) => value)).toEqual(['']);
       const sizes = [];
       const responseSize = { add: (bytes) => sizes.push(bytes) };
-      await here.snapshot(bob, ['posts/1'], { responseSize });
+      await here.snapshot(bob, ['posts/1'], {}, { responseSize });
       expect(sizes).toEqual([]);
-      await here.snapshot(ada, ['posts/1'], { responseSize });
+      await here.snapshot(ada, ['posts/1'], {}, { responseSize });
       expect(sizes).toHaveLength(1);
     }));
 });
@@ -263,16 +267,16 @@ describe('the response size of a transaction', () => {
     withTransactions(async ({ here }) => {
       await here.put(ada, 'inbox/1', large);
       const args = { checks: [absent('inbox/1')], writes: [put('inbox/1', 1), put('inbox/2', 1)] };
-      expect(await codeOf(here.transact(admin, args, meterOf(100)))).toBe('LIMIT_EXCEEDED');
-      expect(await codeOf(here.transact(bob, args, meterOf(100)))).toBe('OK');
+      expect(await codeOf(here.transact(admin, args, {}, meterOf(100)))).toBe('LIMIT_EXCEEDED');
+      expect(await codeOf(here.transact(bob, args, {}, meterOf(100)))).toBe('OK');
     }));
 
   test('never fails a transaction that has committed, and refuses the next one', () =>
     withTransactions(async ({ here }) => {
       await here.put(ada, 'users/ada/a', large);
       const checks = [equals('users/ada/a', large)];
-      const run = (n, options) =>
-        codeOf(here.transact(ada, { checks, writes: [put('users/ada/b', n)] }, options));
+      const run = (n, scope) =>
+        codeOf(here.transact(ada, { checks, writes: [put('users/ada/b', n)] }, {}, scope));
       const [roomy, tight] = [meterOf(5_000), meterOf(100)];
       const codes = [
         await run(1, roomy),

@@ -153,10 +153,10 @@ test('a session does not see a range that it has deleted', async () => {
 
 test('a rejected later step does not undo the deletions of the first', async () => {
   const bench = await benchWith(names(150));
-  const { putMany } = bench.store;
+  const { write } = bench.store;
   const steps = jest
-    .spyOn(bench.store, 'putMany')
-    .mockImplementationOnce(putMany)
+    .spyOn(bench.store, 'write')
+    .mockImplementationOnce(write)
     .mockRejectedValue(new StoreError('LEVEL_NOT_ALLOWED', 'raised meanwhile'));
   const response = await bench
     .run(bench.store.deleteRange(me, { keyspace: 'd', prefix: 'k' }, {}))

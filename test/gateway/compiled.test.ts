@@ -4,6 +4,7 @@ import { StoreError } from '../../src/base/errors.ts';
 import { startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { post, type Answer, type Sent } from '../support/post.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
+import { throughShorthands } from '../support/through-shorthands.ts';
 
 /** Checks that the compiled executor matches graphql-js byte for byte, using two gateways with identical stores. */
 let fast: MemoryEdge;
@@ -213,14 +214,14 @@ test('a failed write is reported even if its persisted query is evicted in fligh
   let shouldEvict = false;
   const edge = await startMemoryEdge({
     documents: { trusted: 'off', automatic },
-    store: {
+    store: throughShorthands({
       ...store,
       async put() {
         if (shouldEvict)
           await sendByHash('{ keyspaces { name } }', { query: '{ keyspaces { name } }' });
         throw new StoreError('WRITE_UNCERTAIN', 'it may be there');
       },
-    },
+    }),
   });
   const sendByHash = (query: string, more: object = {}): Promise<Answer> => {
     const persistedQuery = { version: 1, sha256Hash: hash('sha256', query) };

@@ -12,6 +12,7 @@ import type { Role } from '../../src/security/tenancy/principal.ts';
 import { defaultLimits, send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
 import { connectSocket, openSocket, until } from '../support/socket.ts';
+import { throughShorthands } from '../support/through-shorthands.ts';
 
 /**
  * Tests the gateway budget with a store that blocks reads until released. The control tests repeat each flood without
@@ -45,7 +46,7 @@ async function hold(limits: BudgetLimits, changes: Partial<GatewayDeps> = {}): P
     return store.get({ ...caller, tenant: 'demo' }, ref, attempts);
   };
   const edge = await startMemoryEdge({
-    store: { ...store, get },
+    store: throughShorthands({ ...store, get }),
     admission: new Admission({ clock: systemClock, budget, quotaOf: () => undefined }),
     authenticator: byName,
     limits: { ...defaultLimits, bodyBytes },

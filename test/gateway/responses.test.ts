@@ -175,17 +175,13 @@ describe('data that arrives after the response or a disconnect', () => {
     let release = (): void => undefined;
     const gate = new Promise<void>((resolve) => (release = resolve));
     let [waiting, read] = [0, 0];
-    const slowly = (name: 'get' | 'getEach') => ({
-      value: async (...[caller, request, consistency]: Parameters<Store['get']>) => {
-        const act = () => store[name](caller, request as never, consistency);
-        if (request.keyspace !== 'demo') return act();
-        waiting += 1;
-        await gate;
-        return act().finally(() => (read += 1));
-      },
-    });
-    // An operation's first read uses `get`; later ones use `getEach`.
-    const slow: Store = Object.create(store, { get: slowly('get'), getEach: slowly('getEach') });
+    const slowly: Store['read'] = async (call, request) => {
+      if (request.keyspace !== 'demo') return store.read(call, request);
+      waiting += 1;
+      await gate;
+      return store.read(call, request).finally(() => (read += 1));
+    };
+    const slow: Store = { ...store, read: slowly };
     await start({}, { fastLane, store: slow });
     const huge = 'get(keyspace: "demo", key: "huge") { entry { current { value } } }';
     const early = `{ none: get(keyspace: "none", key: "k") { session } late: ${huge} }`;

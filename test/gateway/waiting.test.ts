@@ -7,6 +7,7 @@ import { ManualClock } from '../support/manual-clock.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
 import { connectSocket, until } from '../support/socket.ts';
+import { throughShorthands } from '../support/through-shorthands.ts';
 
 /** Tests what happens while a request waits. Time is manual, and store calls block until they are released. */
 const get = (key: string, more = '') =>
@@ -26,16 +27,16 @@ async function start(extensions?: object) {
   const [released, authenticated] = [Promise.withResolvers(), Promise.withResolvers()];
   const { store } = createMemoryStore();
   const calls = new Map();
-  const blocked = (method: string) => async (caller, args, options) => {
-    calls.set(args.key, options);
+  const blocked = (method: string) => async (caller, args, options, scope) => {
+    calls.set(args.key, { options, ...scope });
     await released.promise;
-    options.responseSize.add(1);
+    scope.responseSize.add(1);
     return store[method]({ ...caller, tenant: 'demo' }, args, options);
   };
   let authenticating = 0;
   const edge = await startMemoryEdge({
     clock: Object.assign(clock, { sleep: async () => {} }),
-    store: { ...store, get: blocked('get'), put: blocked('put') },
+    store: throughShorthands({ ...store, get: blocked('get'), put: blocked('put') }),
     admission: new Admission({ clock, budget, quotaOf: () => undefined }),
     authenticator: {
       async authenticate(authorization = '') {
@@ -170,7 +171,7 @@ describe.each([
     gates.authenticate();
     gates.release();
     expect((await reply).errors).toBeUndefined();
-    expect(calls.get('k')).toMatchObject({ timeoutMs: 9_000, waitedMs: 5_000 });
+    expect(calls.get('k')).toMatchObject({ options: { timeoutMs: 9_000 }, waitedMs: 5_000 });
   });
 });
 

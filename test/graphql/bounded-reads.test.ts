@@ -49,7 +49,8 @@ test("a model's default bound applies unless the request opts out", () =>
 
 test('a bound does not give a tenant a quorum read that its quota forbids', () => {
   const target = { keyspace: keyspaceDefaults, side: 'read' };
-  const check = (allowed) => () => checkRequestedLevel(allowed, { maxStalenessMs: 1 }, target);
+  const check = (allowed) => () =>
+    checkRequestedLevel(allowed, { options: { maxStalenessMs: 1 } }, target);
   expect(check(['ONE'])).toThrow('does not allow QUORUM');
   expect(check(['QUORUM'])).toThrow('does not allow ONE');
   expect(check(['ONE', 'QUORUM'])).not.toThrow();

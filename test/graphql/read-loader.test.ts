@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Store } from '../../src/data/service/store.ts';
 import { ReadLoader } from '../../src/api/graphql/read-loader.ts';
+import { throughShorthands } from '../support/through-shorthands.ts';
 
 /** Creates a loader over a fake store that records its calls. */
 function createLoader() {
@@ -17,9 +18,9 @@ function createLoader() {
       return keys.map(resultFor);
     },
   } as unknown as Store;
-  const reads = new ReadLoader(store, {} as never);
+  const reads = new ReadLoader(throughShorthands(store));
   const load = (key: string, level = 'ONE') =>
-    reads.load({ keyspace: 'carts', key, consistency: { level: level as never } });
+    reads.load({ keyspace: 'carts', key, call: { options: { level } } as never });
   return { calls, load };
 }
 

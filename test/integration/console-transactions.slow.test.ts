@@ -1,6 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
 import { updateConsole } from '../../console/build.js';
-import { readOptions } from '../../src/data/feed/subscription/read-options.ts';
 import {
   axeViolations,
   browserTest,
@@ -87,7 +86,11 @@ browserTest('shows no prepared value, and names the transaction in the history',
     await waitUntilHealthy(gateway);
     const keyspace = await gateway.store.keyspace({ tenant: 'demo' }, 'accounts');
     // The transaction's response does not wait for its writes to reach the logs.
-    await gateway.store.range({ tenant: 'demo' }, { keyspace: 'accounts' }, readOptions('ALL'));
+    await gateway.store.range(
+      { tenant: 'demo' },
+      { keyspace: 'accounts', finishesIntents: true },
+      { level: 'ALL' },
+    );
     const page = await open('keys/accounts/ada');
     await page.locator('.history summary').click();
     await see(page, `Written by transaction ${id}`);

@@ -23,7 +23,7 @@ test('conflicts pages through conflicting keys and omits resolved ones', async (
   expect([keysOf(first), first.hasNextPage]).toEqual([['b', 'd'], true]);
   expect(keysOf(await find({ first: 2, after: first.endCursor }))).toEqual(['e']);
   expect(keysOf(await find({ prefix: 'd' }))).toEqual(['d']);
-  const bare = bench.store.conflicts(me, { keyspace }, { omitValues: true });
+  const bare = bench.store.conflicts(me, { keyspace, omitValues: true }, {});
   expect(keysOf(await bench.run(bare))).toEqual(['b', 'd', 'e']);
   await put('d', '3', bench.store.contextOf(all.edges[1]!.entry));
   expect(keysOf(await find())).toEqual(['b', 'e']);

@@ -182,9 +182,9 @@ describe('documents support', () => {
   test('reading a context without the value', async () => {
     const { bench, one, put, get } = await world();
     await bench.run(put(one, { a: 1, b: 2 }));
-    const asked = { omitValues: true };
-    const many = await bench.run(one.store.getMany(me, { keyspace, keys: [key] }, asked));
-    const range = await bench.run(one.store.range(me, { keyspace }, asked));
+    const bare = { keyspace, omitValues: true };
+    const many = await bench.run(one.store.getMany(me, { ...bare, keys: [key] }, {}));
+    const range = await bench.run(one.store.range(me, bare, {}));
     const { context } = await get();
     const entries = [...many.entries, ...range.edges.map(({ entry }) => entry)];
     expect(entries.map((entry) => one.store.contextOf(entry))).toEqual([context, context]);

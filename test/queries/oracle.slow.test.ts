@@ -24,6 +24,7 @@ import { differences, isWalkOf, maxParents, observe } from './oracle/requests.ts
 import { pagingOf, readPage, walk } from './oracle/requests.ts';
 import { diceOf, randomRecords, randomSchema, sdlOf } from './oracle/schemas.ts';
 import { expectedOf, load } from './oracle/sql.ts';
+import { throughShorthands } from '../support/through-shorthands.ts';
 
 const schemaCount = Number(process.env['QUORATE_TEST_SCHEMAS'] ?? 3);
 const queriesPerSchema = 14;
@@ -65,7 +66,9 @@ function connect({ services }, schema, { as = admin, scannedRecords = 50_000, de
   const { run } = clientOf(schema, {
     ...services,
     admission: new Admission({ clock: services.clock, quotaOf: () => ({}), queryLimits }),
-    store: defect ? withOverrides(services.store, defect(services.store)) : services.store,
+    store: defect
+      ? throughShorthands(withOverrides(services.store, defect(services.store)))
+      : services.store,
   });
   return (text, options) => run(text, { ...options, as });
 }
@@ -218,8 +221,8 @@ test.each(seeds)("hidden records change no part of a USER's results: schema %i",
 
 test('control: an index that misses a record is caught', async () => {
   const { problems } = await compareWithPostgres(1, (store) => ({
-    async find(caller, args, options) {
-      const page = await store.find(caller, args, options);
+    async find(caller, args, options, scope) {
+      const page = await store.find(caller, args, options, scope);
       // The first and last edges stay, because the next read continues from one of them.
       const spoil = (rows) => (rows?.length > 2 ? rows.toSpliced(1, 1) : rows);
       if (!/Choice/.test(args.index)) return page;
@@ -232,8 +235,13 @@ test('control: an index that misses a record is caught', async () => {
 });
 
 test('control: a count that skips the rules is caught', async () => {
-  const unchecked = (store, method) => (caller, args, options) =>
-    store[method](options.omitValues ? admin : caller, args, { ...options, session: undefined });
+  const unchecked = (store, method) => (caller, args, options, scope) =>
+    store[method](
+      args.omitValues ? admin : caller,
+      args,
+      { ...options, session: undefined },
+      scope,
+    );
   const { problems } = await varyHiddenRecords(1, (store) =>
     Object.fromEntries(['find', 'findEach', 'range'].map((name) => [name, unchecked(store, name)])),
   );

@@ -18,7 +18,7 @@ test('queries whose pages together exceed the limit on calls in flight take turn
   // The second round knows how large the rows are, and expects 40 MB for each page.
   for (let round = 0; round < 2; round++) {
     const args = { keyspace, index: 'byOwner', queries };
-    const { pages } = await bench.run(store.findEach(me, args, { bypassesCache: true }));
+    const { pages } = await bench.run(store.findEach(me, args, {}, { bypassesCache: true }));
     expect(pages.map(({ edges }) => edges.map(({ entry }) => entry.key))).toEqual(
       owners.map((owner) => [`k${owner}`]),
     );

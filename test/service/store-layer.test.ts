@@ -24,14 +24,14 @@ const layerNamed = (layer: string) =>
 
 test('every shorthand reaches the top layer with its own kind, whatever the arguments say', () => {
   const store = toStore({ ...toStore(layerNamed('inner')), ...layerNamed('outer') });
-  const [caller, options] = [{ tenant: 't' }, { level: 'ONE' }];
+  const [caller, options, scope] = [{ tenant: 't' }, { level: 'ONE' }, { waitedMs: 5 }];
   const request = { key: 'k', kind: 'other' };
   for (const [method, kinds] of Object.entries(kindsOf))
     for (const kind of kinds)
-      expect(store[kind](caller, request, options)).toEqual([
+      expect(store[kind](caller, request, options, scope)).toEqual([
         'outer',
         method,
-        { caller, options },
+        { caller, options, waitedMs: 5 },
         { key: 'k', kind },
       ]);
   expect(Object.keys(store).sort()).toEqual(Object.entries(kindsOf).flat(2).sort());

@@ -8,22 +8,22 @@ import { ManualClock } from '../support/manual-clock.ts';
 
 const keyspace = 'carts';
 const calls = {
-  get: (store, options) => store.get(me, { keyspace, key: 'k' }, options),
-  getEach: async (store, options) => {
-    throw (await store.getEach(me, { keyspace, keys: ['k', 'l'] }, options))[0];
+  get: (store, ...rest) => store.get(me, { keyspace, key: 'k' }, ...rest),
+  getEach: async (store, ...rest) => {
+    throw (await store.getEach(me, { keyspace, keys: ['k', 'l'] }, ...rest))[0];
   },
-  put: (store, options) => store.put(me, { keyspace, key: 'k', value: '1' }, options),
-  range: (store, options) => store.range(me, { keyspace, first: 5 }, options),
-  conflicts: (store, options) => store.conflicts(me, { keyspace, first: 5 }, options),
-  deleteRange: (store, options) => store.deleteRange(me, { keyspace, prefix: 'k' }, options),
+  put: (store, ...rest) => store.put(me, { keyspace, key: 'k', value: '1' }, ...rest),
+  range: (store, ...rest) => store.range(me, { keyspace, first: 5 }, ...rest),
+  conflicts: (store, ...rest) => store.conflicts(me, { keyspace, first: 5 }, ...rest),
+  deleteRange: (store, ...rest) => store.deleteRange(me, { keyspace, prefix: 'k' }, ...rest),
 };
 
 /** Returns the virtual time until a call to frozen replicas fails. */
-async function timeToFail(call, options): Promise<number> {
+async function timeToFail(call, { timeoutMs, ...scope }): Promise<number> {
   const { bench, holders } = await threeHolders('k');
   for (const replica of holders) replica.all('frozen');
   const startMs = bench.clock.monotonicMs();
-  await rejectionOf(bench.run(call(bench.store, { level: 'QUORUM', ...options })));
+  await rejectionOf(bench.run(call(bench.store, { level: 'QUORUM', timeoutMs }, scope)));
   return bench.clock.monotonicMs() - startMs;
 }
 
@@ -44,11 +44,11 @@ test.each([
 test("a user's rules and store call share what the wait has left", () => {
   const clock = new ManualClock();
   const rules = { requestMs: 2_000, requestMaxMs: 30_000 };
-  const options = { waitedMs: 600 };
-  const times = requestTimes(options, clock, rules);
+  const call = { caller: me, options: {}, waitedMs: 600 };
+  const times = requestTimes(call, clock, rules);
   const limit = new TimeLimit(clock, times);
   clock.pass(300);
-  expect(requestTimes(limit.apply(options), clock, rules).deadlineMs).toBe(times.startMs + 1_400);
+  expect(requestTimes(limit.apply(call), clock, rules).deadlineMs).toBe(times.startMs + 1_400);
 });
 
 test.each(['get', 'getEach', 'range', 'conflicts'])(

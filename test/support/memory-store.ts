@@ -274,7 +274,7 @@ function validateArguments(
   args: Partial<RangeArguments> & WriteOptions & { keys?: readonly string[] },
   options: ConsistencyOptions = {},
 ): void {
-  requestTimes(options, systemClock, { requestMs: 2_000, requestMaxMs: 30_000 });
+  requestTimes({ options }, systemClock, { requestMs: 2_000, requestMaxMs: 30_000 });
   if (options.level !== undefined && options.replicas !== undefined)
     throw badInput('Give either "consistency" or "replicas", not both', 'replicas');
   checkCount(args.keys?.length ?? 0, 'keys');

@@ -1,7 +1,7 @@
 import { getDirectiveValues, Kind, type GraphQLResolveInfo } from 'graphql';
 import type { LevelName } from '../../data/metadata/levels.ts';
-import type { ConsistencyOptions } from '../../data/service/store.ts';
-import { selectsSession, selectsValues } from './documents/selected-fields.ts';
+import type { Call, ConsistencyOptions, OperationScope } from '../../data/service/store.ts';
+import { selectsSession } from './documents/selected-fields.ts';
 import { orUndefined } from './resolvers/arguments.ts';
 import type { Preferences, RequestContext } from './request-context.ts';
 import { adoptDirectiveSession, previousFieldSession } from './resolvers/sessions.ts';
@@ -15,32 +15,51 @@ export interface FieldArguments {
 }
 
 /**
- * Resolves a field's consistency options. Arguments take precedence over `@consistency`, which takes precedence over
- * headers. The store applies keyspace defaults and validates the result.
+ * Returns the call for a root field's requests. Arguments take precedence over `@consistency`, which takes precedence
+ * over headers. The store applies keyspace defaults and validates the result.
  */
-export function resolveConsistency(
+export function resolveCall(
   side: 'read' | 'write',
   args: FieldArguments,
   { context, info }: { context: RequestContext; info: GraphQLResolveInfo },
-): ConsistencyOptions {
+): Call {
+  const { preferences, progress } = context;
   const directive = readDirective(info);
   if (directive.session !== undefined) adoptDirectiveSession(context, directive.session);
   const previousSession = previousFieldSession(context, info.operation.operation);
-  const options = applyDefaults(args, {
-    level: directive[side] ?? context.preferences[side],
-    session: previousSession ?? directive.session ?? context.preferences.session,
-    timeoutMs: directive.timeoutMs,
-    waitedMs: context.progress.waitedMs,
-    isAbandoned: context.progress.isAbandoned,
-    horizon: context.progress.horizon,
+  return {
+    caller: context.principal,
+    options: applyDefaults(args, {
+      level: directive[side] ?? preferences[side],
+      session: previousSession ?? directive.session ?? preferences.session,
+      timeoutMs: directive.timeoutMs,
+      maxStalenessMs: side === 'read' ? directive.maxStalenessMs : undefined,
+    }),
+    waitedMs: progress.waitedMs,
+    isAbandoned: progress.isAbandoned,
+    horizon: progress.horizon,
     responseSize: context.responseSize,
-    ...(side === 'read' && inheritedBound(directive, context.preferences)),
-  });
-  if (side === 'read') return selectsValues(info) ? options : { ...options, omitValues: true };
-  return options.session === undefined &&
-    (context.preferences.startsSession || selectsSession(info) || hasOtherFields(info))
-    ? { ...options, startsSession: true }
-    : options;
+    ...(side === 'read' && cachePolicyOf(preferences)),
+  };
+}
+
+/** Returns what the request's preferences allow its reads to take from the cache. */
+export function cachePolicyOf({
+  isNoCache,
+  refusesStale,
+  bypassesCache,
+}: Preferences): OperationScope {
+  return { allowsDefaultBound: !isNoCache, refusesStale, bypassesCache };
+}
+
+/** Returns whether a write has no session yet, and its token will be used. See `WriteFlags`. */
+export function startsSession(
+  { options }: Call,
+  { preferences }: RequestContext,
+  info: GraphQLResolveInfo,
+): boolean {
+  if (options.session !== undefined) return false;
+  return preferences.startsSession === true || selectsSession(info) || hasOtherFields(info);
 }
 
 /** The response's token must cover every field of a mutation, and each field continues from the previous one. */
@@ -49,27 +68,10 @@ function hasOtherFields({ operation: { selectionSet } }: GraphQLResolveInfo): bo
   return selections.length > 1 || selections[0]?.kind !== Kind.FIELD;
 }
 
-type InheritedBound = Pick<
-  ConsistencyOptions,
-  'maxStalenessMs' | 'allowsDefaultBound' | 'refusesStale' | 'bypassesCache'
->;
-
-/** Returns the staleness options that a read inherits from its operation. */
-export function inheritedBound(
-  { maxStalenessMs }: Directive,
-  { isNoCache, refusesStale, bypassesCache }: Preferences,
-): InheritedBound {
-  return { maxStalenessMs, allowsDefaultBound: !isNoCache, refusesStale, bypassesCache };
-}
-
 /** Combines the arguments of a field or a store call with the options that it inherits. */
 export function applyDefaults(
   args: FieldArguments,
-  defaults: Pick<
-    ConsistencyOptions,
-    'level' | 'session' | 'timeoutMs' | 'waitedMs' | 'isAbandoned' | 'horizon' | 'responseSize'
-  > &
-    InheritedBound,
+  defaults: Omit<ConsistencyOptions, 'replicas'>,
 ): ConsistencyOptions {
   const replicas = orUndefined(args.replicas);
   const ownBound = orUndefined(args.maxStalenessMs);
@@ -83,14 +85,7 @@ export function applyDefaults(
     replicas,
     session: args.session ?? defaults.session,
     timeoutMs: args.timeoutMs ?? defaults.timeoutMs,
-    waitedMs: defaults.waitedMs,
-    isAbandoned: defaults.isAbandoned,
     maxStalenessMs,
-    allowsDefaultBound: defaults.allowsDefaultBound,
-    refusesStale: defaults.refusesStale,
-    bypassesCache: defaults.bypassesCache,
-    horizon: defaults.horizon,
-    responseSize: defaults.responseSize,
   };
 }
 

@@ -10,7 +10,7 @@ import type { ConsistencyOptions } from '../../data/service/store.ts';
 import { StoreError } from '../../base/errors.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
 import { userIdOf, type Principal } from '../../security/tenancy/principal.ts';
-import { resolveConsistency, type FieldArguments } from './consistency-options.ts';
+import { resolveCall, type FieldArguments } from './consistency-options.ts';
 import { errorSourceOf } from './error-source.ts';
 import {
   isAuditedMutation,
@@ -75,12 +75,12 @@ function guardNestedFields(type: GraphQLObjectType): void {
   }
 }
 
-/** Wraps a root resolver, which receives the field's consistency options as its root value. */
+/** Wraps a root resolver, which receives the field's `Call` as its root value. */
 function guardResolver(resolve: Resolver, rule: FieldRule | undefined): Resolver {
   return async (_root, args, context, info) => {
     const startedMs = context.clock.monotonicMs();
-    const consistency = resolveConsistency(rule?.side ?? 'write', args, { context, info });
-    const level = rule?.side ? levelLabel(consistency) : 'none';
+    const call = resolveCall(rule?.side ?? 'write', args, { context, info });
+    const level = rule?.side ? levelLabel(call.options) : 'none';
     let code = 'OK';
     let result: unknown;
     let recordOutcome: RecordOutcome | undefined;
@@ -89,8 +89,8 @@ function guardResolver(resolve: Resolver, rule: FieldRule | undefined): Resolver
       if (isAuditedMutation(info.operation.operation, rule))
         recordOutcome = await recordMutation(context, { field: info.fieldName, args });
       checkOutsideTransaction(info);
-      result = await resolve(consistency, args, context, info);
-      recordSession(result, consistency.session, context);
+      result = await resolve(call, args, context, info);
+      recordSession(result, call.options.session, context);
       if (context.principal.role === 'USER')
         recordRefusedItems(context, { field: info.fieldName, args, result });
       return result;
@@ -113,7 +113,7 @@ function guardCustomResolver(resolve: Resolver, rule: FieldRule): Resolver {
     const startedMs = context.clock.monotonicMs();
     const { operation } = info.operation;
     const side = operation === OperationTypeNode.MUTATION ? 'write' : 'read';
-    const consistency = resolveConsistency(side, {}, { context, info });
+    const call = resolveCall(side, {}, { context, info });
     let code = 'OK';
     let recordOutcome: RecordOutcome | undefined;
     try {
@@ -121,13 +121,13 @@ function guardCustomResolver(resolve: Resolver, rule: FieldRule): Resolver {
       checkOutsideTransaction(info);
       if (context.principal.role !== 'USER' && isAuditedMutation(operation, rule))
         recordOutcome = await recordCustomMutation(context, { field: info.fieldName, args });
-      return await resolve(consistency, args, context, info);
+      return await resolve(call, args, context, info);
     } catch (error) {
       code = codeOf(error);
       throw error;
     } finally {
       if (recordOutcome) await recordOutcome(code);
-      recordMetrics(context, info, { level: levelLabel(consistency), code, startedMs });
+      recordMetrics(context, info, { level: levelLabel(call.options), code, startedMs });
     }
   };
 }
@@ -150,35 +150,30 @@ export function guardModelResolver(
 ): Resolver {
   return async (_root, args, context, info) => {
     const startedMs = context.clock.monotonicMs();
-    const named = hasStalenessField ? { ...args, maxStalenessMs: undefined } : args;
-    const consistency = modelConsistency(rule, named, { context, info });
+    const named = modelArguments(args, hasStalenessField);
+    const call = resolveCall(rule.side ?? 'read', named, { context, info });
     let code = 'OK';
     try {
       authorize(rule, args, { context, info });
-      const result: unknown = await resolve(consistency, args, context, info);
-      recordSession(result, consistency.session, context);
+      const result: unknown = await resolve(call, args, context, info);
+      recordSession(result, call.options.session, context);
       return result;
     } catch (error) {
       code = error instanceof StoreError ? error.code : 'INTERNAL_SERVER_ERROR';
       throw error;
     } finally {
-      const level = rule.side ? levelLabel(consistency) : 'none';
+      const level = rule.side ? levelLabel(call.options) : 'none';
       const field = { fieldName: label, operation: info.operation };
       recordMetrics(context, field, { level, code, startedMs });
     }
   };
 }
 
-function modelConsistency(
-  { side = 'read' }: FieldRule,
-  args: FieldArguments,
-  scope: { context: RequestContext; info: GraphQLResolveInfo },
-): ConsistencyOptions {
-  // Any other argument may be a field of an index, even one named `replicas`.
-  const { consistency, session, timeoutMs, maxStalenessMs } = args;
-  const named = { consistency, session, timeoutMs, maxStalenessMs };
-  // A record needs its value whichever fields are selected.
-  return { ...resolveConsistency(side, named, scope), omitValues: false };
+/** Any other argument may be a field of an index, even one named `replicas`. */
+function modelArguments(args: FieldArguments, hasStalenessField = false): FieldArguments {
+  const { consistency, session, timeoutMs } = args;
+  const maxStalenessMs = hasStalenessField ? undefined : args.maxStalenessMs;
+  return { consistency, session, timeoutMs, maxStalenessMs };
 }
 
 function recordMetrics(

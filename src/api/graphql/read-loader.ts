@@ -1,10 +1,10 @@
 import DataLoader from 'dataloader';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
-import type { ConsistencyOptions, EntryResult, KeyRef, Store } from '../../data/service/store.ts';
-import type { Principal } from '../../security/tenancy/principal.ts';
+import type { ValueFlags } from '../../data/service/request-flags.ts';
+import type { Call, EntryResult, KeyRef, Store } from '../../data/service/store.ts';
 
-interface ReadRequest extends KeyRef {
-  readonly consistency: ConsistencyOptions;
+export interface KeyRead extends KeyRef, ValueFlags {
+  readonly call: Call;
 }
 
 type ReadOutcome = EntryResult | Error;
@@ -17,25 +17,22 @@ type ReadOutcome = EntryResult | Error;
  */
 export class ReadLoader {
   readonly #store: Store;
-  readonly #principal: Principal;
-  #first: (ReadRequest & { readonly result: Promise<EntryResult> }) | undefined;
-  #loader: DataLoader<ReadRequest, EntryResult, string> | undefined;
+  #first: (KeyRead & { readonly result: Promise<EntryResult> }) | undefined;
+  #loader: DataLoader<KeyRead, EntryResult, string> | undefined;
 
-  constructor(store: Store, principal: Principal) {
+  constructor(store: Store) {
     this.#store = store;
-    this.#principal = principal;
   }
 
-  load(request: ReadRequest): Promise<EntryResult> {
+  load(request: KeyRead): Promise<EntryResult> {
     if (!this.#first) {
-      const { keyspace, key, consistency } = request;
-      const result = this.#store.get(this.#principal, { keyspace, key }, consistency);
-      this.#first = { keyspace, key, consistency, result };
+      const { keyspace, key, omitValues, call } = request;
+      const result = readKey(this.#store, request);
+      this.#first = { keyspace, key, omitValues, call, result };
       return result;
     }
-    const readKeys: ReadKeys = ({ keyspace, consistency }, keys) =>
-      this.#store.getEach(this.#principal, { keyspace, keys }, consistency);
-    this.#loader ??= new DataLoader<ReadRequest, EntryResult, string>(
+    const readKeys: ReadKeys = (first, keys) => readEach(this.#store, first, keys);
+    this.#loader ??= new DataLoader<KeyRead, EntryResult, string>(
       (requests) => readBatch(requests, readKeys),
       { cacheKeyFn: (request) => `${batchKeyOf(request)}${request.key}` },
     ).prime(this.#first, this.#first.result);
@@ -53,29 +50,36 @@ export class ReadLoader {
  * Returns a loader that batches and deduplicates the reads of one event loop tick, and caches nothing. Every read thus
  * starts after it was requested, which code that writes, polls or retries relies on.
  */
-export function createReadBatcher(store: Store, principal: Principal): Pick<ReadLoader, 'load'> {
-  const readKeys: ReadKeys = async ({ keyspace, consistency }, keys) => {
-    const [key] = keys;
-    // `getEach` would give a single key only half of its timeout for the first attempt.
-    return key !== undefined && keys.length === 1
-      ? [await store.get(principal, { keyspace, key }, consistency)]
-      : store.getEach(principal, { keyspace, keys }, consistency);
-  };
-  return new DataLoader<ReadRequest, EntryResult>((requests) => readBatch(requests, readKeys), {
+export function createReadBatcher(store: Store): Pick<ReadLoader, 'load'> {
+  // `getEach` would give a single key only half of its timeout for the first attempt.
+  const readKeys: ReadKeys = async (first, keys) =>
+    keys.length === 1 ? [await readKey(store, first)] : readEach(store, first, keys);
+  return new DataLoader<KeyRead, EntryResult>((requests) => readBatch(requests, readKeys), {
     cache: false,
     maxBatchSize,
   });
 }
 
+export function readKey(
+  store: Store,
+  { call, keyspace, key, omitValues }: KeyRead,
+): Promise<EntryResult> {
+  return store.read(call, { kind: 'get', keyspace, key, omitValues });
+}
+
+function readEach(store: Store, { call, keyspace, omitValues }: KeyRead, keys: readonly string[]) {
+  return store.read(call, { kind: 'getEach', keyspace, keys, omitValues });
+}
+
 /** Reads distinct keys with the keyspace and options of `request`. */
-type ReadKeys = (request: ReadRequest, keys: readonly string[]) => Promise<readonly ReadOutcome[]>;
+type ReadKeys = (request: KeyRead, keys: readonly string[]) => Promise<readonly ReadOutcome[]>;
 
 async function readBatch(
-  requests: readonly ReadRequest[],
+  requests: readonly KeyRead[],
   readKeys: ReadKeys,
 ): Promise<readonly ReadOutcome[]> {
-  const outcomes = new Map<ReadRequest, ReadOutcome | undefined>();
-  const readGroup = async (group: readonly ReadRequest[]): Promise<void> => {
+  const outcomes = new Map<KeyRead, ReadOutcome | undefined>();
+  const readGroup = async (group: readonly KeyRead[]): Promise<void> => {
     const [first] = group;
     if (!first) return;
     const keys = [...new Set(group.map(({ key }) => key))];
@@ -93,14 +97,7 @@ async function readBatch(
 }
 
 /** Encodes everything except the key. Length prefixes keep different requests from colliding. */
-function batchKeyOf({ keyspace, consistency }: ReadRequest): string {
-  const {
-    level,
-    replicas,
-    timeoutMs,
-    maxStalenessMs,
-    session = '',
-    omitValues = false,
-  } = consistency;
+function batchKeyOf({ keyspace, call, omitValues = false }: KeyRead): string {
+  const { level, replicas, timeoutMs, maxStalenessMs, session = '' } = call.options;
   return `${level} ${replicas} ${timeoutMs} ${maxStalenessMs} ${omitValues} ${session.length} ${keyspace.length} ${session}${keyspace}`;
 }

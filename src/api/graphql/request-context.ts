@@ -87,7 +87,7 @@ export interface RequestContext extends Services {
   /** The same reservation, if the transport has none. It is then released when the operation ends. */
   readonly responseReservation: Reservation | undefined;
   readonly arrival: Arrival | undefined;
-  /** Set when a query or mutation starts to execute. See `ConsistencyOptions`. */
+  /** Set when a query or mutation starts to execute. See `OperationScope`. */
   readonly progress: {
     waitedMs: number;
     isAbandoned: (() => boolean) | undefined;
@@ -147,7 +147,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     arrival: request.arrival,
     progress: { waitedMs: 0, isAbandoned: undefined, horizon: undefined, stepAside: undefined },
     responseReservation: reservation ? undefined : activeReservation,
-    reads: new ReadLoader(services.store, principal),
+    reads: new ReadLoader(services.store),
     outgoing: { sessions: [] },
   };
 }

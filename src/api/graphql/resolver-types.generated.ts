@@ -1,6 +1,6 @@
 import type { RawJson } from '../../base/json/raw.ts';
 import type { GraphQLResolveInfo, GraphQLScalarType, GraphQLScalarTypeConfig } from 'graphql';
-import type { Entry as StoreEntry, ClientReceipt, KeyCopy as StoreKeyCopy, EntryResult, GetManyResult, RangeResult, StoreWriteResult, CompareAndSetResult, TransactResult, SnapshotResult, BatchItemResult, ConsistencyOptions } from '../../data/service/store.ts';
+import type { Entry as StoreEntry, ClientReceipt, KeyCopy as StoreKeyCopy, EntryResult, GetManyResult, RangeResult, StoreWriteResult, CompareAndSetResult, TransactResult, SnapshotResult, BatchItemResult, Call } from '../../data/service/store.ts';
 import type { Sibling as StoreSibling } from '../../replication/causality/cell.ts';
 import type { ReplicaOutcome as StoreReplicaOutcome } from '../../replication/coordinator/receipt.ts';
 import type { KeyHistory as FoundHistory, PastVersion as FoundVersion } from '../../data/feed/history/past-versions.ts';
@@ -1840,7 +1840,7 @@ export type ResolversTypes = {
   Leaders: ResolverTypeWrapper<Omit<Leaders, 'replicas'> & { replicas: ReadonlyArray<ResolversTypes['LeaderInfo']> }>;
   LevelAvailability: ResolverTypeWrapper<LevelAvailability>;
   ModelCatalog: ResolverTypeWrapper<ModelCatalog>;
-  Mutation: ResolverTypeWrapper<ConsistencyOptions>;
+  Mutation: ResolverTypeWrapper<Call>;
   NextFailure: ResolverTypeWrapper<NextFailure>;
   Node: ResolverTypeWrapper<ResolversInterfaceTypes<ResolversTypes>['Node']>;
   Outcome: Outcome;
@@ -1853,7 +1853,7 @@ export type ResolversTypes = {
   PutManyPayload: ResolverTypeWrapper<Omit<PutManyPayload, 'results'> & { results: ReadonlyArray<ResolversTypes['PutResult']> }>;
   PutPayload: ResolverTypeWrapper<StoreWriteResult>;
   PutResult: ResolverTypeWrapper<BatchItemResult>;
-  Query: ResolverTypeWrapper<ConsistencyOptions>;
+  Query: ResolverTypeWrapper<Call>;
   Quota: ResolverTypeWrapper<Quota>;
   QuotaInput: QuotaInput;
   Receipt: ResolverTypeWrapper<ClientReceipt>;
@@ -1883,7 +1883,7 @@ export type ResolversTypes = {
   SkippedKeyPage: ResolverTypeWrapper<SkippedKeyPage>;
   Snapshot: ResolverTypeWrapper<SnapshotResult>;
   String: ResolverTypeWrapper<Scalars['String']['output']>;
-  Subscription: ResolverTypeWrapper<ConsistencyOptions>;
+  Subscription: ResolverTypeWrapper<Call>;
   Tenant: ResolverTypeWrapper<StoreTenant>;
   TopologyChange: ResolverTypeWrapper<ChangeView>;
   TopologyPlan: ResolverTypeWrapper<PlannedTopology>;
@@ -1974,7 +1974,7 @@ export type ResolversParentTypes = {
   Leaders: Omit<Leaders, 'replicas'> & { replicas: ReadonlyArray<ResolversParentTypes['LeaderInfo']> };
   LevelAvailability: LevelAvailability;
   ModelCatalog: ModelCatalog;
-  Mutation: ConsistencyOptions;
+  Mutation: Call;
   NextFailure: NextFailure;
   Node: ResolversInterfaceTypes<ResolversParentTypes>['Node'];
   PageInfo: PageInfo;
@@ -1985,7 +1985,7 @@ export type ResolversParentTypes = {
   PutManyPayload: Omit<PutManyPayload, 'results'> & { results: ReadonlyArray<ResolversParentTypes['PutResult']> };
   PutPayload: StoreWriteResult;
   PutResult: BatchItemResult;
-  Query: ConsistencyOptions;
+  Query: Call;
   Quota: Quota;
   QuotaInput: QuotaInput;
   Receipt: ClientReceipt;
@@ -2008,7 +2008,7 @@ export type ResolversParentTypes = {
   SkippedKeyPage: SkippedKeyPage;
   Snapshot: SnapshotResult;
   String: Scalars['String']['output'];
-  Subscription: ConsistencyOptions;
+  Subscription: Call;
   Tenant: StoreTenant;
   TopologyChange: ChangeView;
   TopologyPlan: PlannedTopology;

@@ -4,17 +4,19 @@ import type { Model } from '../../data/models/model.ts';
 import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import type { IndexQuery, PageArguments } from '../../data/service/indexes/index-api.ts';
+import { withTimeLeft } from '../../data/service/call.ts';
+import type { KeyReadFlags, ScanFlags } from '../../data/service/request-flags.ts';
 import { joinTokens } from '../../data/service/join-tokens.ts';
 import { levels } from '../../data/metadata/levels.ts';
 import {
   abandonedError,
   requestTimes,
-  withTimeLeft,
   type RequestTimes,
   type TimeoutRules,
 } from '../../data/service/request/request-plan.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
 import type {
+  Call,
   Caller,
   ClientReceipt,
   ConsistencyOptions,
@@ -40,6 +42,9 @@ export interface ReadDeps {
   readonly clock: Clock;
   readonly timeouts: TimeoutRules;
 }
+
+/** The flags that a query passes on to its reads. */
+export type QueryFlags = Pick<KeyReadFlags, 'prefersUnlisted'>;
 
 export type Read =
   | { readonly kind: 'keys'; readonly keys: readonly string[] }
@@ -93,7 +98,8 @@ const emptyBatch: Batch = { edges: [], hasNextPage: false, hasPreviousPage: fals
 export class QueryReads {
   readonly #deps: ReadDeps;
   readonly #budget: ScanBudget;
-  readonly #options: ConsistencyOptions;
+  readonly #call: Call;
+  readonly #prefersUnlisted: boolean | undefined;
   readonly #times: RequestTimes;
   #receipt: ClientReceipt | undefined;
   /** The session of a USER's result is encrypted on first use. */
@@ -101,15 +107,17 @@ export class QueryReads {
   #rows = 0;
   #yieldedMs: number;
 
-  constructor(deps: ReadDeps, budget: ScanBudget, options: ConsistencyOptions) {
+  constructor(deps: ReadDeps, budget: ScanBudget, call: Call, { prefersUnlisted }: QueryFlags) {
     const { clock, timeouts } = deps;
+    const { options, waitedMs } = call;
     this.#deps = deps;
     this.#budget = budget;
-    this.#options = options;
+    this.#call = call;
+    this.#prefersUnlisted = prefersUnlisted;
     this.#latest = options;
     // Without a timeout, each call has the default one, and all together the longest.
-    const { timeoutMs = timeouts.requestMaxMs, waitedMs } = options;
-    this.#times = requestTimes({ timeoutMs, waitedMs }, clock, timeouts);
+    const { timeoutMs = timeouts.requestMaxMs } = options;
+    this.#times = requestTimes({ options: { timeoutMs }, waitedMs }, clock, timeouts);
     this.#yieldedMs = this.#times.startMs;
   }
 
@@ -170,15 +178,14 @@ export class QueryReads {
     queries: readonly IndexQuery[],
     context: ReadContext,
   ): Promise<readonly Batch[] | IndexUnavailable> {
-    const { store, caller } = this.#deps;
+    const { store } = this.#deps;
     const keyspace = context.model.name;
-    const options = this.#optionsFor(context);
+    const call = this.#callFor(context);
+    const shared = { keyspace, index, ...this.#scanFlagsFor(context) };
     try {
       if (queries.length === 1)
-        return [
-          this.#record(await store.find(caller, { keyspace, index, ...queries[0] }, options)),
-        ];
-      const result = await store.findEach(caller, { keyspace, index, queries }, options);
+        return [this.#record(await store.scan(call, { kind: 'find', ...shared, ...queries[0] }))];
+      const result = await store.scan(call, { kind: 'findEach', ...shared, queries });
       this.#latest = result;
       this.#addReceipts(result.pages.map(({ receipt }) => receipt));
       return result.pages;
@@ -190,10 +197,10 @@ export class QueryReads {
   }
 
   async #range(args: KeyBounds & PageArguments, context: ReadContext): Promise<Batch> {
-    const { store, caller } = this.#deps;
-    const request = { keyspace: context.model.name, ...args };
+    const { store } = this.#deps;
+    const request = { keyspace: context.model.name, ...args, ...this.#scanFlagsFor(context) };
     try {
-      return this.#record(await store.range(caller, request, this.#optionsFor(context)));
+      return this.#record(await store.scan(this.#callFor(context), { kind: 'range', ...request }));
     } catch (error) {
       // The rules may deny the bounds that the plan chose, and still allow other keys.
       const isPart = (args.from ?? args.to) !== undefined;
@@ -218,14 +225,16 @@ export class QueryReads {
   /** One key that the rules deny by name fails a `getMany`, and `getEach` then separates it from the others. */
   async #getBatch(keys: readonly string[], context: ReadContext): Promise<readonly Entry[]> {
     const { store, caller } = this.#deps;
-    const request = { keyspace: context.model.name, keys };
-    const options = { ...this.#optionsFor(context), isUnlisted: true };
+    const { model, omitValues } = context;
+    const prefersUnlisted = this.#prefersUnlisted;
+    const request = { keyspace: model.name, keys, omitValues, isUnlisted: true, prefersUnlisted };
+    const call = this.#callFor(context);
     try {
-      return this.#record(await store.getMany(caller, request, options)).entries;
+      return this.#record(await store.read(call, { kind: 'getMany', ...request })).entries;
     } catch (error) {
       if (!isDenial(error)) throw error;
     }
-    const results = (await store.getEach(caller, request, options)).flatMap((result) => {
+    const results = (await store.read(call, { kind: 'getEach', ...request })).flatMap((result) => {
       if (!(result instanceof Error)) return result;
       if (isDenial(result)) return [];
       throw result;
@@ -237,22 +246,24 @@ export class QueryReads {
     return results.map(({ entry }) => entry);
   }
 
-  #optionsFor({ model, isRelated, omitValues, meter }: ReadContext): ConsistencyOptions {
-    const base = this.#options;
+  #callFor({ model, isRelated, meter }: ReadContext): Call {
+    const base = this.#call;
     if (base.isAbandoned?.()) throw abandonedError();
     const { startMs, deadlineMs } = this.#times;
     const leftMs = Math.ceil(deadlineMs - this.#deps.clock.monotonicMs());
     if (leftMs <= 0) throw timeoutError(model, Math.round(deadlineMs - startMs));
-    const options = {
-      ...(isRelated ? relatedOptions(base, model) : base),
-      session: this.#latest.session,
-      omitValues,
-      allowsBareKeys: omitValues,
+    const options = isRelated ? relatedOptions(base.options, model) : base.options;
+    const call = {
+      ...base,
+      options: { ...options, session: this.#latest.session },
       responseSize: meter,
-      onScanned: this.#onScanned,
       bypassesCache: this.#rows >= maxCachedRows || base.bypassesCache,
     };
-    return base.timeoutMs === undefined ? options : withTimeLeft(options, leftMs);
+    return options.timeoutMs === undefined ? call : withTimeLeft(call, leftMs);
+  }
+
+  #scanFlagsFor({ omitValues }: ReadContext): ScanFlags {
+    return { omitValues, allowsBareKeys: omitValues, onScanned: this.#onScanned };
   }
 
   readonly #onScanned = (rows: number): void => {

@@ -7,11 +7,14 @@ import type { Clock } from '../../base/runtime/clock.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import { currentVersion } from '../../data/service/entry.ts';
-import type { ConsistencyOptions, Entry } from '../../data/service/store.ts';
+import type { Call, Entry } from '../../data/service/store.ts';
 import { decodedBytes, decodeValues, Misfit, type Values } from './decode-values.ts';
 
-/** The options that a record was read or written with, which its relations inherit. */
-export interface RecordOptions extends ConsistencyOptions {
+/** How a record was read or written, which its relations inherit. */
+export interface RecordOrigin {
+  readonly call: Call;
+  /** The token that the relations continue from, in place of the call's. */
+  readonly session: string | undefined;
   /** Set if the record was reached through a relation. */
   readonly isRelated?: boolean;
 }
@@ -21,7 +24,7 @@ export interface ModelRecord {
   readonly __typename: string;
   readonly entry: Entry;
   readonly values: Values;
-  readonly options: RecordOptions;
+  readonly origin: RecordOrigin;
 }
 
 /**
@@ -33,12 +36,12 @@ export interface ModelRecord {
 export function toRecord(
   shape: RecordShape,
   entry: Entry,
-  options: RecordOptions,
+  origin: RecordOrigin,
 ): ModelRecord | StoreError | null {
   const version = currentVersion(entry) ?? entry.live[0];
   if (!version || version.value === null) return null;
   const values = toValues(shape, entry, version);
-  return values instanceof StoreError ? values : { __typename: shape.name, entry, values, options };
+  return values instanceof StoreError ? values : { __typename: shape.name, entry, values, origin };
 }
 
 /** Less text is decoded within a few milliseconds, and cannot take much memory. */
@@ -51,17 +54,17 @@ const maxUnslicedChars = 65_536;
 export function decodeAhead(
   shape: RecordShape,
   edges: readonly { readonly entry: Entry }[],
-  { clock, options }: { clock: Clock; options: ConsistencyOptions },
+  { clock, call }: { clock: Clock; call: Call },
 ): Promise<unknown> | undefined {
   let chars = 0;
   for (const { entry } of edges) chars += entry.live[0]?.value?.length ?? 0;
   if (chars <= maxUnslicedChars) return undefined;
   const decoding = mapInSlices(clock, edges, ({ entry }) => {
-    const record = toRecord(shape, entry, options);
+    const record = toRecord(shape, entry, { call, session: undefined });
     if (!record || record instanceof StoreError) return;
     const bytes = Math.floor(decodedBytes(record.values) / memoryPerByte);
     const unpaid = bytes - (entry.live[0]?.value?.length ?? 0);
-    if (unpaid > 0) options.responseSize?.add(unpaid);
+    if (unpaid > 0) call.responseSize?.add(unpaid);
   });
   return decoding instanceof Promise ? decoding : undefined;
 }

@@ -17,14 +17,14 @@ import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import type { PageArguments } from '../../data/service/indexes/index-api.ts';
 import type { Index } from '../../data/metadata/indexes/index-record.ts';
 import { checkInteger, checkPage } from '../../data/service/request/validation.ts';
-import type { ConsistencyOptions, RangeResult, StoreResult } from '../../data/service/store.ts';
+import type { Call, RangeResult, StoreResult } from '../../data/service/store.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
 import type { Principal } from '../../security/tenancy/principal.ts';
 import { ScanBudget } from './budget.ts';
 import { QueryCursors } from './cursors.ts';
 import { Execution, forEachMatch, type Planned, type PlanReport, type Task } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
-import { QueryReads, type ReadDeps } from './reads.ts';
+import { QueryReads, type QueryFlags, type ReadDeps } from './reads.ts';
 import { toRow } from './rows.ts';
 import {
   isStop,
@@ -58,13 +58,13 @@ export interface QueryRunner {
   /** With `last`, the offset counts from the end. */
   pages(
     queries: readonly Query[],
-    page: PageArguments & { offset?: number | undefined },
-    options: ConsistencyOptions,
+    page: PageArguments & { offset?: number | undefined } & QueryFlags,
+    call: Call,
   ): Promise<readonly RangeResult[]>;
   summaries(
     queries: readonly Query[],
-    request: SummaryRequest,
-    options: ConsistencyOptions,
+    request: SummaryRequest & QueryFlags,
+    call: Call,
   ): Promise<readonly SummaryResult[]>;
   readonly plans: readonly Readonly<PlanReport>[];
 }
@@ -77,21 +77,20 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
   return {
     plans,
     // The response is charged once the workspace has been released, so that nothing counts twice.
-    async pages(queries, page, options) {
-      const pages = await attempt(operation, queries, options, (run) =>
+    async pages(queries, page, call) {
+      const pages = await attempt(operation, queries, { call, flags: page }, (run) =>
         readPages(run, queries, page),
       );
-      for (const { edges } of options.omitValues ? [] : pages)
-        for (const { entry } of edges) countEntries(options.responseSize, entry);
+      for (const { edges } of pages)
+        for (const { entry } of edges) countEntries(call.responseSize, entry);
       return pages;
     },
-    async summaries(queries, request, options) {
-      const summaries = await attempt(operation, queries, options, (run) =>
+    async summaries(queries, request, call) {
+      const summaries = await attempt(operation, queries, { call, flags: request }, (run) =>
         readSummaries(run, queries, request),
       );
       for (const { groupLists } of summaries)
-        for (const { key } of groupLists.flat())
-          options.responseSize?.add(JSON.stringify(key).length);
+        for (const { key } of groupLists.flat()) call.responseSize?.add(JSON.stringify(key).length);
       return summaries;
     },
   };
@@ -119,7 +118,7 @@ interface Run {
 async function attempt<Result>(
   { deps, budget, plans }: Operation,
   queries: readonly Query[],
-  options: ConsistencyOptions,
+  { call, flags }: { call: Call; flags: QueryFlags },
   work: (run: Run) => Promise<readonly Result[] | Stop>,
 ): Promise<readonly Result[]> {
   const { store, caller, models } = deps;
@@ -128,7 +127,7 @@ async function attempt<Result>(
   const model = models.get(first.model);
   if (!model) throw new Error(`there is no model ${first.model}`);
   authorize(deps, model, first.filter);
-  const reads = new QueryReads(deps, budget, options);
+  const reads = new QueryReads(deps, budget, call, flags);
   const unavailable: IndexUnavailable[] = [];
   const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>

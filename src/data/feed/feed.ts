@@ -114,7 +114,8 @@ async function requireIndexedKeyspace(
   await deps.store.find(
     caller,
     { keyspace: cached.name, index, first: 0 },
-    { level, bypassesCache: true },
+    { level },
+    { bypassesCache: true },
   );
   return requireKeyspace(deps, caller, args.keyspace);
 }

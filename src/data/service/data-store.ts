@@ -54,7 +54,7 @@ export interface DataStoreDeps {
 
 export interface DataStore extends Store {
   readonly health: HealthCheck;
-  /** Returns the key from the cache, if it meets the staleness bound of the options for its keyspace. */
+  /** Returns a key that a rule looks up from the cache, if it meets the bound of the options for its keyspace. */
   readonly recentEntry: (
     tenant: string,
     ref: KeyRef,
@@ -105,16 +105,12 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     putMany: (call, request) => writeMany(writeDeps, call, request),
     deleteMany: (call, request) => deleteMany(store, deps, call, request),
     deleteRange: (call, request) => deleteRange(store, deps, call, request),
-    transact: ({ caller, options }, request) =>
-      cache.invalidateAfter(
-        transact(writeDeps, [caller, request, options]),
-        caller,
-        request.writes,
-      ),
-    resolveWrite: ({ caller, options }, request) =>
-      cache.invalidateAfter(resolver.resolve(caller, request, options), caller, [request]),
-    awaitReplication: ({ caller, options }, request) =>
-      cache.invalidateAfter(resolver.replicate(caller, request, options), caller, [request]),
+    transact: (call, request) =>
+      cache.invalidateAfter(transact(writeDeps, call, request), call.caller, request.writes),
+    resolveWrite: (call, request) =>
+      cache.invalidateAfter(resolver.resolve(call, request), call.caller, [request]),
+    awaitReplication: (call, request) =>
+      cache.invalidateAfter(resolver.replicate(call, request), call.caller, [request]),
   });
   const store: Store = toStore({
     ...data,
@@ -137,8 +133,10 @@ export function createDataStore(base: DataStoreDeps): DataStore {
 function createAdministration(deps: DataStoreDeps & FindDeps, health: HealthCheck): Administration {
   const { directory, indexes, coordinator, timeouts } = deps;
   return {
-    keyspace: ({ tenant }, name) =>
-      directory.find(tenant, name, requestTimes({}, coordinator.clock, timeouts).deadlineMs),
+    keyspace({ tenant }, name) {
+      const { deadlineMs } = requestTimes({ options: {} }, coordinator.clock, timeouts);
+      return directory.find(tenant, name, deadlineMs);
+    },
     keyspaces: (caller, options) => listKeyspaces(directory, caller, options),
     createKeyspace: ({ tenant }, name, settings) => directory.create(tenant, name, settings),
     updateKeyspace: ({ tenant }, name, changes) => directory.update(tenant, name, changes),
@@ -149,7 +147,7 @@ function createAdministration(deps: DataStoreDeps & FindDeps, health: HealthChec
     skippedCounts: (caller, args) => indexes.skippedCounts(caller, args),
     verifyIndex: (caller, args) => indexes.verifyIndex(caller, args),
     skippedKeys: (caller, args) => listSkippedKeys(deps, caller, args),
-    copies: (caller, args, options) => readCopies(deps, { caller, options }, args),
+    copies: (caller, args, options, scope) => readCopies(deps, { ...scope, caller, options }, args),
     cluster: () => health.status(),
   };
 }

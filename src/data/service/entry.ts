@@ -16,7 +16,8 @@ import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import { policies } from '../metadata/policies.ts';
 import { scalarTypesIn } from './records/counter-range.ts';
 import { resolutions } from '../metadata/resolution.ts';
-import type { ConsistencyOptions, Entry } from './store.ts';
+import type { ValueFlags } from './request-flags.ts';
+import type { Entry } from './store.ts';
 import { withPauses } from '../../base/runtime/pauses.ts';
 import type { SliceClock } from '../../base/runtime/time-slices.ts';
 
@@ -108,7 +109,7 @@ export const omittedValue = '';
 /** MERGE keyspaces always need the values, because a document's context is computed from them. */
 export function shouldOmitValues(
   { conflicts }: Keyspace,
-  { omitValues = false }: Pick<ConsistencyOptions, 'omitValues'>,
+  { omitValues = false }: ValueFlags,
 ): boolean {
   return omitValues && !policies[conflicts].merges;
 }

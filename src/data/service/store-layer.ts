@@ -4,6 +4,7 @@ import type {
   ConsistencyOptions,
   Data,
   Kind,
+  OperationScope,
   Request,
   ResultOf,
   Shorthands,
@@ -36,8 +37,12 @@ const methodOf: Readonly<Record<Kind, keyof Data>> = {
 export function toStore(layer: StoreLayer): Store {
   const shorthands = Object.entries(methodOf).map(([kind, method]) => {
     const send = layer[method] as (call: Call, request: object) => Promise<unknown>;
-    const shorthand = (caller: Caller, args: object, options: ConsistencyOptions) =>
-      send({ caller, options }, { ...args, kind });
+    const shorthand = (
+      caller: Caller,
+      args: object,
+      options: ConsistencyOptions,
+      scope?: OperationScope,
+    ) => send({ ...scope, caller, options }, { ...args, kind });
     return [kind, shorthand];
   });
   return { ...layer, ...(Object.fromEntries(shorthands) as Shorthands) };

@@ -29,6 +29,15 @@ import type {
 import type { LevelName } from '../metadata/levels.ts';
 import type { RecordWrite } from './records/record-write.ts';
 import type { WriteContent } from './transactions/transaction-api.ts';
+import type {
+  FeedFlags,
+  KeyReadFlags,
+  LookupFlags,
+  RequestFlag,
+  ScanFlags,
+  ValueFlags,
+  WriteFlags,
+} from './request-flags.ts';
 
 /** The tenant always comes from the credential, never from an argument. */
 export interface Caller {
@@ -41,45 +50,33 @@ export interface Caller {
   readonly keyspaces?: readonly string[] | undefined;
 }
 
-/** Per-request options. An omitted level defaults to the keyspace's. */
+/** What the caller asked for. An omitted level defaults to the keyspace's. */
 export interface ConsistencyOptions {
   readonly level?: LevelName | undefined;
   /** R or W as a number, instead of a level. */
   readonly replicas?: number | undefined;
   readonly session?: string | undefined;
   readonly timeoutMs?: number | undefined;
+  /** For gets, ranges and `find`. The result includes everything that its quorum held this long ago. */
+  readonly maxStalenessMs?: number | undefined;
+}
+
+/** What a request inherits from the operation that sends it, and passes on to the requests that carry it out. */
+export interface OperationScope {
   /** The part of the timeout that passed before the operation executed. Use `withTimeLeft` to replace the timeout. */
   readonly waitedMs?: number | undefined;
   /** Set for a query. Once it returns true, the client has gone and no further read starts. */
   readonly isAbandoned?: (() => boolean) | undefined;
-  /** For gets, ranges and `find`. The result includes everything that its quorum held this long ago. */
-  readonly maxStalenessMs?: number | undefined;
-  /** Set for a client's own read. The keyspace's default bound then applies, unless a level, count or bound is given. */
+  /** Counts the values that are read toward the operation's response size limit. */
+  readonly responseSize?: ResponseSizeMeter | undefined;
+  /** Set for the fields of a query, which then share their polls. */
+  readonly horizon?: ReadHorizon | undefined;
+  /** Set for a client's own reads. The keyspace's default bound then applies, unless a level, count or bound is given. */
   readonly allowsDefaultBound?: boolean | undefined;
   /** If true, a staleness bound counts as 0. For a USER, so does that of the keys that rules look up. */
   readonly refusesStale?: boolean | undefined;
-  /** If true, the read is not validated: it reads its rows from the replicas, unless it has a staleness bound. */
+  /** If true, reads are not validated: they read their rows from the replicas, unless they have a staleness bound. */
   readonly bypassesCache?: boolean | undefined;
-  /** Set for the fields of a query, which then share their polls. */
-  readonly horizon?: ReadHorizon | undefined;
-  /** Set for a rule's lookup. Its bound may exceed the keyspace's, and its result is kept even if the bound is 0. */
-  readonly isLookup?: boolean | undefined;
-  /** Counts the values that are read toward the operation's response size limit. */
-  readonly responseSize?: ResponseSizeMeter | undefined;
-  /** Called with the number of rows on each page of a range or `find`, before rules hide any. It may throw. */
-  readonly onScanned?: ((rows: number) => void) | undefined;
-  /** True if the client selected no values. They are then discarded early and do not count toward the response size. */
-  readonly omitValues?: boolean | undefined;
-  /** Set for a count. A page of a range or `find` may then have some of its rows in `bareKeys`. */
-  readonly allowsBareKeys?: boolean | undefined;
-  /** If true, the caller has no token yet but will use that of the result, so it must cover a write of any size. */
-  readonly startsSession?: boolean | undefined;
-  /** If true, a read at a session level waits for a majority, so that its token need not list the keys. */
-  readonly isUnlisted?: boolean | undefined;
-  /** If true, a `getMany` at a majority does not list its keys in a token that already relies on a majority. */
-  readonly prefersUnlisted?: boolean | undefined;
-  /** For the change feed, at QUORUM or ALL. The read finishes committed transactions, so its results are all logged. */
-  readonly finishesIntents?: boolean | undefined;
 }
 
 /**
@@ -91,8 +88,8 @@ export interface ReadHorizon {
   sinceMs: number;
 }
 
-/** Who sends a request, and with which options. */
-export interface Call {
+/** Who sends a request, with which options, and as part of which operation. */
+export interface Call extends OperationScope {
   readonly caller: Caller;
   readonly options: ConsistencyOptions;
 }
@@ -153,7 +150,7 @@ export interface GetManyResult extends StoreResult {
 export interface Page {
   readonly receipt: ClientReceipt;
   readonly edges: readonly { readonly entry: Entry; readonly cursor: string }[];
-  /** The keys of the rows that have no edge, in any order. See `ConsistencyOptions.allowsBareKeys`. */
+  /** The keys of the rows that have no edge, in any order. See `ScanFlags`. */
   readonly bareKeys?: readonly string[] | undefined;
   readonly hasNextPage: boolean;
   readonly hasPreviousPage: boolean;
@@ -381,38 +378,42 @@ export interface SnapshotResult extends GetManyResult {
   readonly ticket?: string | undefined;
 }
 
-type Operation<Args, Result> = { readonly args: Args; readonly result: Result };
+interface Operation<Args, Result> {
+  /** The flags of other kinds are forbidden by name, because TypeScript lets a spread carry any unknown member. */
+  readonly args: Args & { readonly [Flag in Exclude<RequestFlag, keyof Args>]?: never };
+  readonly result: Result;
+}
 
 interface Reads {
-  get: Operation<KeyRef, EntryResult>;
+  get: Operation<KeyRef & KeyReadFlags & FeedFlags, EntryResult>;
   /** Returns the result or error that `get` would give for each key, in order. */
-  getEach: Operation<KeysArguments, readonly (EntryResult | Error)[]>;
-  getMany: Operation<KeysArguments, GetManyResult>;
+  getEach: Operation<KeysArguments & KeyReadFlags, readonly (EntryResult | Error)[]>;
+  getMany: Operation<KeysArguments & KeyReadFlags & LookupFlags & FeedFlags, GetManyResult>;
   /** Returns the keys as they all were at one moment, in the order of the request. Runs at LINEARIZABLE. */
-  snapshot: Operation<SnapshotArguments, SnapshotResult>;
+  snapshot: Operation<SnapshotArguments & ValueFlags, SnapshotResult>;
 }
 
 interface Scans {
-  range: Operation<RangeArguments, RangeResult>;
+  range: Operation<RangeArguments & ScanFlags & FeedFlags, RangeResult>;
   /** Throws BAD_USER_INPUT for an unknown index, INDEX_BUILDING, and the errors of `range`. */
-  find: Operation<FindArguments, RangeResult>;
+  find: Operation<FindArguments & ScanFlags & FeedFlags, RangeResult>;
   /** Runs several queries of one index under one deadline. It fails if any of them does. */
-  findEach: Operation<FindEachArguments, FindEachResult>;
+  findEach: Operation<FindEachArguments & ScanFlags, FindEachResult>;
   /** Lists the keys that have unreconciled concurrent values. */
-  conflicts: Operation<ConflictsArguments, RangeResult>;
+  conflicts: Operation<ConflictsArguments & ValueFlags, RangeResult>;
 }
 
 interface KeyWrites {
-  put: Operation<PutArguments, StoreWriteResult>;
+  put: Operation<PutArguments & WriteFlags, StoreWriteResult>;
   /** Requires a keyspace with `conflicts: MERGE`, unless the write is a typed mutation. */
-  update: Operation<UpdateArguments, StoreWriteResult>;
-  delete: Operation<DeleteArguments, StoreWriteResult>;
+  update: Operation<UpdateArguments & WriteFlags, StoreWriteResult>;
+  delete: Operation<DeleteArguments & WriteFlags, StoreWriteResult>;
   /** Runs at LINEARIZABLE. */
   compareAndSet: Operation<CompareAndSetArguments, CompareAndSetResult>;
 }
 
 interface Writes extends KeyWrites {
-  putMany: Operation<PutManyArguments, PutManyResult>;
+  putMany: Operation<PutManyArguments & WriteFlags, PutManyResult>;
   deleteMany: Operation<KeysArguments, DeleteManyResult>;
   deleteRange: Operation<DeleteRangeArguments, DeleteRangeResult>;
   /**
@@ -434,6 +435,7 @@ interface PastWrites {
 
 type Operations = Reads & Scans & Writes & PastWrites;
 export type Kind = keyof Operations;
+export type RequestArguments<K extends Kind> = Operations[K]['args'];
 export type Request<K extends Kind = Kind> = {
   [Each in K]: { readonly kind: Each } & Operations[Each]['args'];
 }[K];
@@ -479,7 +481,8 @@ export interface Administration extends IndexAdministration {
   readonly copies: (
     caller: Caller,
     args: KeyRef,
-    options: Pick<ConsistencyOptions, 'timeoutMs' | 'responseSize'>,
+    options: Pick<ConsistencyOptions, 'timeoutMs'>,
+    scope?: Pick<OperationScope, 'waitedMs' | 'responseSize'>,
   ) => Promise<readonly KeyCopy[]>;
   readonly cluster: () => ClusterStatus;
 }
@@ -505,12 +508,13 @@ export interface Tokens {
 /** The interface of each layer: a plain object whose methods do not use `this`, so that a layer can spread another. */
 export interface StoreLayer extends Data, Administration, Tokens {}
 
-/** One method for each kind of request. `store.get(caller, args, options)` sends a `get` to `store.read`. */
+/** One method for each kind of request, for code that has no `Call`. `store.get` sends a `get` to `store.read`. */
 export type Shorthands = {
   readonly [K in Kind]: (
     caller: Caller,
-    args: Operations[K]['args'],
+    args: RequestArguments<K>,
     options: ConsistencyOptions,
+    scope?: OperationScope,
   ) => Promise<Operations[K]['result']>;
 };
 

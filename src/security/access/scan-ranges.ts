@@ -1,6 +1,10 @@
 import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
-import type { FindArguments } from '../../data/service/indexes/index-api.ts';
-import type { Entry, RangeArguments, RangeResult } from '../../data/service/store.ts';
+import type {
+  Entry,
+  RangeArguments,
+  RangeResult,
+  RequestArguments,
+} from '../../data/service/store.ts';
 
 export type ScannedEdge = RangeResult['edges'][number];
 
@@ -47,8 +51,8 @@ export async function* scanRanges(scan: Scan): AsyncGenerator<ScannedBatch> {
 
 /** Reads an index selection between the cursors in `args`. It reads backward if `args.last` is set. */
 export function scanIndex(
-  args: FindArguments,
-  scan: { firstBatchSize: number; find: (args: FindArguments) => Promise<RangeResult> },
+  args: RequestArguments<'find'>,
+  scan: { firstBatchSize: number; find: (args: RequestArguments<'find'>) => Promise<RangeResult> },
 ): AsyncGenerator<ScannedBatch> {
   return scanRanges({
     ranges: [{}],

@@ -1,8 +1,9 @@
 import { StoreError } from '../../base/errors.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { withDeadline } from '../../base/runtime/deadline.ts';
-import { withTimeLeft, type RequestTimes } from '../../data/service/request/request-plan.ts';
-import type { ConsistencyOptions } from '../../data/service/store.ts';
+import type { RequestTimes } from '../../data/service/request/request-plan.ts';
+import { withTimeLeft } from '../../data/service/call.ts';
+import type { Call } from '../../data/service/store.ts';
 
 /** Shares a request's timeout between reading its rules and lookups, and the request itself. */
 export class TimeLimit {
@@ -23,12 +24,12 @@ export class TimeLimit {
     throw new StoreError('READ_TIMEOUT', message);
   }
 
-  /** Returns the options with no more than the remaining time. */
-  apply(options: ConsistencyOptions): ConsistencyOptions {
+  /** Returns the call with no more than the remaining time. */
+  apply(call: Call): Call {
     const { startMs, deadlineMs } = this.#times;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - startMs < 1) return options;
+    if (nowMs - startMs < 1) return call;
     const remainingMs = Math.floor(deadlineMs - nowMs);
-    return withTimeLeft(options, Math.min(options.timeoutMs ?? Infinity, remainingMs));
+    return withTimeLeft(call, Math.min(call.options.timeoutMs ?? Infinity, remainingMs));
   }
 }

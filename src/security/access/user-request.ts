@@ -9,13 +9,7 @@ import type { LookupResult, Requester } from '../../data/rules/scope.ts';
 import { keyspaceNotFound } from '../../data/metadata/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { hiddenBytesOf } from '../../data/service/records/shown-size.ts';
-import type {
-  Call,
-  Caller,
-  ConsistencyOptions,
-  Entry,
-  ReadHorizon,
-} from '../../data/service/store.ts';
+import type { Call, Caller, Entry, ReadHorizon } from '../../data/service/store.ts';
 import type { AccessDeps } from './access-deps.ts';
 import { denialError, type Denied } from './denial.ts';
 import { LookupLimitError, LookupMemory } from './lookups/lookup-memory.ts';
@@ -90,14 +84,9 @@ export class UserRequest implements Requester {
     return new UserRequest(this.deps, this.caller, this.keyspace, { ...this.#options, earlier });
   }
 
-  /** Returns the options for a store call, which gets the time that the rules have left. */
-  remaining(options: ConsistencyOptions): ConsistencyOptions {
-    return this.#options.limit?.apply(options) ?? options;
-  }
-
-  /** Like `remaining`, as the user's call. */
-  call(options: ConsistencyOptions): Call {
-    return { caller: this.caller, options: this.remaining(options) };
+  /** Returns the call with the time that the rules have left. */
+  remaining(call: Call): Call {
+    return this.#options.limit?.apply(call) ?? call;
   }
 
   /** Charges the members of removed fields, which stay in memory with a row. If it returns false, the page must end. */
@@ -106,7 +95,7 @@ export class UserRequest implements Requester {
   }
 
   /** Lets the polls of the query that this read belongs to confirm its lookups too. */
-  sharePolls({ horizon }: ConsistencyOptions): void {
+  sharePolls({ horizon }: Call): void {
     this.#horizon = horizon;
   }
 

@@ -1,7 +1,7 @@
 import { requestedBound } from '../../data/service/cache/bound.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../data/metadata/levels.ts';
-import type { ConsistencyOptions } from '../../data/service/store.ts';
+import type { Call } from '../../data/service/store.ts';
 import { StoreError } from '../../base/errors.ts';
 
 export function checkLevel(allowed: readonly LevelName[], name: LevelName): void {
@@ -14,20 +14,20 @@ export function checkLevel(allowed: readonly LevelName[], name: LevelName): void
  */
 export function checkRequestedLevel(
   allowed: readonly LevelName[],
-  requested: ConsistencyOptions,
+  call: Pick<Call, 'options' | 'allowsDefaultBound'>,
   target: { readonly keyspace: Keyspace; readonly side: 'read' | 'write' },
 ): void {
   const { keyspace, side } = target;
   const defaultLevel = side === 'read' ? keyspace.defaultReadLevel : keyspace.defaultWriteLevel;
-  const bound = side === 'read' ? requestedBound(keyspace, requested) : undefined;
+  const bound = side === 'read' ? requestedBound(keyspace, call) : undefined;
   if (bound) {
     checkLevel(allowed, bound.level);
     // A small bound makes every read a quorum read. In a LEADER keyspace a bounded read needs only ONE.
     const isFollowerRead = keyspace.replication === 'LEADER' && bound.level === 'ONE';
     return isFollowerRead ? undefined : checkLevel(allowed, bound.fillLevel);
   }
-  const { replicas } = requested;
-  if (replicas === undefined) return checkLevel(allowed, requested.level ?? defaultLevel);
+  const { level: named, replicas } = call.options;
+  if (replicas === undefined) return checkLevel(allowed, named ?? defaultLevel);
   const n = keyspace.replicationFactor;
   const equivalentLevels = (['ONE', 'QUORUM', 'ALL'] as const).filter((name) => {
     const level = levels[name];

@@ -1,10 +1,9 @@
-import { withoutBound } from '../../data/service/cache/bound.ts';
 import type { PageArguments } from '../../data/service/indexes/index-api.ts';
+import { withOptions, withoutBound } from '../../data/service/call.ts';
 import { toStore } from '../../data/service/store-layer.ts';
 import type {
   Call,
   Caller,
-  ConsistencyOptions,
   Data,
   Request,
   ScanRequest,
@@ -38,11 +37,8 @@ export function limitStore(deps: LimitStoreDeps): Store {
   const scan = meterScans(store, admission);
 
   /** Rejects with LEVEL_NOT_ALLOWED. Reporting a missing keyspace is left to the store. */
-  async function checkAllowedLevel(
-    { caller, options }: Call,
-    request: Request,
-    side: Side,
-  ): Promise<void> {
+  async function checkAllowedLevel(call: Call, request: Request, side: Side): Promise<void> {
+    const { caller } = call;
     const { allowedLevels } = admission.of(caller.tenant).quota;
     // `resolveWrite` completes a request that was already admitted.
     if (!allowedLevels || request.kind === 'resolveWrite') return;
@@ -55,7 +51,7 @@ export function limitStore(deps: LimitStoreDeps): Store {
       return;
     }
     const keyspace = await store.keyspace(caller, request.keyspace);
-    if (keyspace) checkRequestedLevel(allowedLevels, levelOf(request, options), { keyspace, side });
+    if (keyspace) checkRequestedLevel(allowedLevels, levelOf(request, call), { keyspace, side });
   }
 
   const atAllowedLevel =
@@ -98,10 +94,10 @@ export function limitStore(deps: LimitStoreDeps): Store {
   });
 }
 
-/** Returns the options that decide the level of a request. */
-function levelOf(request: Request, options: ConsistencyOptions): ConsistencyOptions {
-  if (request.kind === 'awaitReplication') return { ...options, level: request.level };
-  return request.kind === 'conflicts' ? withoutBound(options) : options;
+/** Returns the call that decides the level of a request. */
+function levelOf(request: Request, call: Call): Call {
+  if (request.kind === 'awaitReplication') return withOptions(call, { level: request.level });
+  return request.kind === 'conflicts' ? withoutBound(call) : call;
 }
 
 /**

@@ -8,7 +8,7 @@ import { memoryPerByte, ResponseMeter } from './gateway-budget.ts';
 /** Runs a request, and charges the cells that it reads from the replicas to its caller. */
 export function withReadMeter<Result>(
   admission: Admission,
-  { caller, options: { responseSize } }: Call,
+  { caller, responseSize }: Pick<Call, 'caller' | 'responseSize'>,
   request: () => Promise<Result>,
 ): Promise<Result> {
   const open = (): ReadMemory => {

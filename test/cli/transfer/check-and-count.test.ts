@@ -9,6 +9,7 @@ import { runAt } from '../../support/command.ts';
 import { principalOf } from '../../support/edge-users.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 const sdl = `
   type Song @model {
@@ -45,25 +46,28 @@ beforeAll(async () => {
   const schemas = fakeSchemas();
   schemas.push('demo', sdl);
   const { store } = servicesOf({ assembled }).services;
-  async function putMany(caller, input, options) {
+  async function putMany(caller, input, options, scope) {
     const errors = input.items.map(({ key }) => errorOf?.(key));
     const items = input.items.filter((_, index) => !errors[index]);
     if (items.length === 0 && errors[0].outcome === 'UNKNOWN')
       throw new StoreError('WRITE_UNCERTAIN', 'lost', { retryAfterMs: 1 });
     sent.push(items.map(({ key }) => key).join());
-    const { results, ...more } = await store.putMany(caller, { ...input, items }, options);
+    const { results, ...more } = await store.putMany(caller, { ...input, items }, options, scope);
     sent.push(null);
     const applied = results.values();
     const resultOf = ({ key }, index) =>
       errors[index] ? { key, error: errors[index] } : applied.next().value;
     return { results: input.items.map(resultOf), ...more };
   }
-  const get = (_target, name) => (name === 'putMany' ? putMany : store[name]?.bind(store));
   const checkAccess = async (_caller, { keyspace, newValue }) => ({
     allowed: keyspace === 'Store' && newValue === '{"title":"A"}',
     rules: [],
   });
-  edge = await startMemoryEdge({ store: new Proxy({}, { get }), schemas, rules: { checkAccess } });
+  edge = await startMemoryEdge({
+    store: throughShorthands({ ...store, putMany }),
+    schemas,
+    rules: { checkAccess },
+  });
 });
 afterEach(() => void (errorOf = undefined));
 afterAll(async () => {

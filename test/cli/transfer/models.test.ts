@@ -9,6 +9,7 @@ import { runAt } from '../../support/command.ts';
 import { authenticatorByName, bearer, principalOf } from '../../support/edge-users.ts';
 import { send, startMemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 const kinds = [
   ['MERGE', '', '@generated'],
@@ -61,7 +62,7 @@ beforeAll(async () => {
   ]);
   const overrides = Object.fromEntries(hooked);
   edge = await startMemoryEdge({
-    store: new Proxy({}, { get: (_target, name) => overrides[name] ?? store[name]?.bind(store) }),
+    store: throughShorthands({ ...store, ...overrides }),
     schemas,
     authenticator: authenticatorByName,
   });

@@ -7,6 +7,7 @@ import { StoreError } from '../../../src/base/errors.ts';
 import { runAt } from '../../support/command.ts';
 import { defaultLimits, send, startMemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-safe-writes-'));
 const path = (name) => join(folder, name);
@@ -27,7 +28,7 @@ beforeAll(async () => {
       };
     },
   });
-  edge = await startMemoryEdge({ store });
+  edge = await startMemoryEdge({ store: throughShorthands(store) });
   direct = await startMemoryEdge({ store: assembled.store });
 });
 afterEach(() => void (hooks = { write: [], range: [] }));

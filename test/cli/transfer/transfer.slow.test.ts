@@ -8,6 +8,7 @@ import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
 import { runAt } from '../../support/command.ts';
+import { throughShorthands } from '../../support/through-shorthands.ts';
 
 let assembled: AssembledStore;
 let edge: MemoryEdge;
@@ -17,19 +18,15 @@ const at = (name) => join(folder, name);
 const writes = { count: 0, override: undefined };
 /** Overrides of other store methods, by name. Returning undefined calls the real method. */
 const overrides = {};
-const withOther = (store, methods) =>
-  new Proxy(store, {
-    get(target, name) {
-      const own = methods[name] ?? target[name];
-      return typeof own === 'function' ? own.bind(target) : own;
-    },
-  });
+const withOther = (store, methods) => throughShorthands({ ...store, ...methods });
 beforeAll(async () => {
   assembled = openOverMemory({ requestMs: 5_000 });
   const { store } = assembled;
-  const putMany = (caller, input, options) => {
+  const putMany = (caller, input, options, scope) => {
     writes.count += input.items.length;
-    return writes.override?.(caller, input, options) ?? store.putMany(caller, input, options);
+    return (
+      writes.override?.(caller, input, options) ?? store.putMany(caller, input, options, scope)
+    );
   };
   const or =
     (name) =>

@@ -75,9 +75,9 @@ export function servicesOf({ assembled, feed }, changes) {
   const reads = [];
   const counted = ['get', 'getEach', 'getMany', 'range', 'find', 'findEach'].map((method) => [
     method,
-    (caller, args, options) => {
+    (caller, args, options, scope) => {
       reads.push({ method, ...args, level: options.level });
-      return signed[method](caller, args, options);
+      return signed[method](caller, args, options, scope);
     },
   ]);
   const access = assembleAccess({

@@ -190,7 +190,8 @@ describe('reads', () => {
   test("a write clears the cache of the operation's built-in get", () =>
     withStore(async ({ start }) => {
       const { store, request } = start(writer);
-      const load = () => request.reads.load({ ...app('a'), consistency: {} });
+      const load = () =>
+        request.reads.load({ ...app('a'), call: { caller: request.principal, options: {} } });
       expect(await load()).toBe(await load());
       await store.put(app('a', { value: 1 }));
       expect((await load()).entry.live).toHaveLength(1);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { resolveConsistency } from '../../../src/api/graphql/consistency-options.ts';
+import { resolveCall } from '../../../src/api/graphql/consistency-options.ts';
 import { verifySession } from '../../../src/data/service/sessions/session-token.ts';
 import { ada, codeOf } from '../../access/support.ts';
 import { app, withStore, writer } from './support.ts';
@@ -105,6 +105,6 @@ test("a built-in mutation field continues from a plugin's write and from the dir
     const { store, request, infoOf } = start(writer, { ...levels, operation: null });
     await store.put(app('plugin', { value: 1 }));
     const info = infoOf(`mutation @consistency(session: "${session}")`);
-    const options = resolveConsistency('write', {}, { context: request, info });
+    const { options } = resolveCall('write', {}, { context: request, info });
     expect(keysIn(signer, options.session)).toEqual(['directive', 'plugin']);
   }));

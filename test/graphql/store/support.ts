@@ -45,13 +45,11 @@ function createServices({ assembled, feed, process: { clock } }) {
   const limited = limitStore({ store: signed, admission, sizes });
   const access = assembleAccess({ assembled, store: limited });
   const [reads, rejections] = [[], []];
-  const store = { ...access.store };
-  for (const method of ['get', 'getEach']) {
-    store[method] = (caller, args, options) => {
-      reads.push(args.keys ?? [args.key]);
-      return access.store[method](caller, args, options);
-    };
-  }
+  const read = (call, request) => {
+    if (['get', 'getEach'].includes(request.kind)) reads.push(request.keys ?? [request.key]);
+    return access.store.read(call, request);
+  };
+  const store = { ...access.store, read };
   const audit = { recordRejection: (_caller, event) => rejections.push(event) };
   const openFeeds = new Set();
   const changes = trackFeeds(access.protectFeed(withSessions(feed, assembled.signer)), openFeeds);

@@ -112,7 +112,8 @@ test("a transaction continues the operation's session, and clears its cached rea
   withBank(async (_store, { start }) => {
     const { store, request, token } = start(writer);
     const cached = async () =>
-      (await request.reads.load(account('a', { consistency: {} }))).entry.live.length;
+      (await request.reads.load(account('a', { call: { caller: request.principal, options: {} } })))
+        .entry.live.length;
     expect(await cached()).toBe(0);
     const writes = ['a', 'b'].map((key) => ({ put: account(key, { value: 1 }) }));
     const { session } = await store.transact({ writes });

@@ -110,7 +110,7 @@ test('a batch mixes hits and misses, and each counts toward the response size', 
   expect(each.map(isHit)).toEqual([true, false]);
   let bytes = 0;
   const responseSize = { add: (more) => (bytes += more) };
-  const many = await here.call('getMany', { keys: ['c', 'a'] }, { ...bounded, responseSize });
+  const many = await here.call('getMany', { keys: ['c', 'a'] }, bounded, { responseSize });
   expect(many.entries.map((entry) => valueOf({ entry }))).toEqual([undefined, 1]);
   expect(many.receipt).toMatchObject({ answered: 0, required: 0 });
   expect(many.receipt.stalenessMs).toBeGreaterThanOrEqual(100);
@@ -192,13 +192,13 @@ describe('levels', () => {
   test('the default bound applies only to a client read that names nothing', async () => {
     const { here, run } = await openCache({ defaultMaxStalenessMs: 60_000 });
     const client = { allowsDefaultBound: true };
-    const hitsTwice = async (method, options) => {
-      await here.call(method, { key: 'a' }, options);
-      return isHit(await here.call(method, { key: 'a' }, options));
+    const hitsTwice = async (method, scope, options = {}) => {
+      await here.call(method, { key: 'a' }, options, scope);
+      return isHit(await here.call(method, { key: 'a' }, options, scope));
     };
     expect(await hitsTwice('get', client)).toBe(true);
     for (const named of [{ level: 'QUORUM' }, { replicas: 2 }, { maxStalenessMs: 0 }])
-      expect(await hitsTwice('get', { ...client, ...named })).toBe(false);
+      expect(await hitsTwice('get', client, named)).toBe(false);
     expect(await hitsTwice('get', {})).toBe(false);
     expect(await hitsTwice('conflicts', client)).toBe(false);
     const change = (changes) => run(here.store.updateKeyspace(me, 'app', changes));

@@ -73,12 +73,12 @@ test('a transaction with an unknown outcome drops its keys', async () => {
 
 test('a range deletion does not take its keys from memory', async () => {
   const { here, there } = await openCache({ defaultMaxStalenessMs: 600_000 });
-  const client = { ...long, allowsDefaultBound: true };
-  await here.range({ first: 100 }, client);
-  await here.get(client);
+  const client = { allowsDefaultBound: true };
+  await here.call('range', { first: 100 }, long, client);
+  await here.call('get', { key: 'a' }, long, client);
   await there.put('a', 2);
   await there.put('b', 2);
-  expect((await here.call('deleteRange', { first: 100 }, client)).deleted).toBe(2);
+  expect((await here.call('deleteRange', { first: 100 }, long, client)).deleted).toBe(2);
   expect(keysOf(await there.range({}, {}))).toEqual([]);
 });
 
@@ -103,8 +103,8 @@ test('tenants with the same keyspace and key share nothing', async () => {
   const { here, run } = await warmCaches();
   const other = { tenant: 'other' };
   await run(here.store.createKeyspace(other, 'app', {}));
-  expect(valueOf(await here.call('get', { key: 'a' }, long, other))).toBeUndefined();
-  expect(keysOf(await here.call('range', {}, long, other))).toEqual([]);
-  await here.call('put', { key: 'a', value: '2' }, {}, other);
+  expect(valueOf(await here.call('get', { key: 'a' }, long, { caller: other }))).toBeUndefined();
+  expect(keysOf(await here.call('range', {}, long, { caller: other }))).toEqual([]);
+  await here.call('put', { key: 'a', value: '2' }, {}, { caller: other });
   expect([isHit(await here.get(long)), await valuesAt(here)]).toEqual([true, [1, 1, 1]]);
 });

@@ -11,8 +11,8 @@ export async function openCache(settings = {}, options = {}, sizes = { eu: 3 }) 
   const bench = new RegionBench(sizes, options);
   const run = (work) => bench.clock.settled(work);
   const [here, there] = [bench.gateways.get('eu'), bench.createGateway('eu')].map((gateway) => {
-    const start = (method, args, consistency = {}, caller = me) =>
-      gateway.store[method](caller, { keyspace: 'app', ...args }, consistency);
+    const start = (method, args, consistency = {}, { caller = me, ...scope } = {}) =>
+      gateway.store[method](caller, { keyspace: 'app', ...args }, consistency, scope);
     const call = (...request) => run(start(...request));
     return {
       ...{ gateway, store: gateway.store, start, call },

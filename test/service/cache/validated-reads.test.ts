@@ -10,6 +10,7 @@ const requests = {
   find: { index: 'byGroup', equal: ['1'], first: 3 },
 };
 const kinds = Object.keys(requests);
+const uncached = { bypassesCache: true };
 
 const rowsOf = ({ entries, edges, hasNextPage }) => ({
   rows: (entries ?? edges.map(({ entry }) => entry)).map((entry) => [
@@ -26,7 +27,10 @@ async function openGroups(settings, options, sizes) {
   await run(here.store.createIndex(me, 'app', { name: 'byGroup', fields: ['/group'] }));
   for (const key of 'bdfhx') await there.put(key, { group: key === 'x' ? 2 : 1 });
   await clock.advance(1_000);
-  const read = (kind, consistency = {}) => here.call(kind, requests[kind], consistency);
+  const read = (kind, consistency = {}, scope = {}) =>
+    here.call(kind, requests[kind], consistency, scope);
+  const readBare = (kind, consistency = {}) =>
+    here.call(kind, { ...requests[kind], allowsBareKeys: true }, consistency);
   const countCalls = (...names) =>
     bench.replicas.flatMap(({ seen }) =>
       seen.filter(({ call, key = 'b' }) => names.includes(call) && key.length === 1),
@@ -34,13 +38,14 @@ async function openGroups(settings, options, sizes) {
   return {
     ...world,
     read,
+    readBare,
     countCalls,
-    fresh: async (kind) => rowsOf(await read(kind, { bypassesCache: true })),
+    fresh: async (kind) => rowsOf(await read(kind, {}, uncached)),
     /** The first read starts to follow the logs, and the second is kept. */
-    async warm(kind, consistency) {
+    async warm(kind, consistency, send = read) {
       for (let reads = 0; reads < 6; reads++) {
         await clock.advance(1);
-        if ((await read(kind, consistency)).receipt.validated) return;
+        if ((await send(kind, consistency)).receipt.validated) return;
       }
       throw new Error(`no ${kind} was validated`);
     },
@@ -54,7 +59,7 @@ describe.each(kinds)('a %s', (kind) => {
     const { read, warm, countCalls } = await openGroups({ regions }, {}, { eu: 3, us: 3 });
     const levels = ['ONE', 'READ_YOUR_WRITES', 'SESSION', 'CAUSAL', 'LOCAL_QUORUM', 'QUORUM'];
     for (const level of [...levels, 'EACH_QUORUM', 'ALL']) {
-      const ordinary = await read(kind, { level, bypassesCache: true });
+      const ordinary = await read(kind, { level }, uncached);
       await warm(kind, { level });
       const polls = countCalls('poll');
       const hit = await read(kind, { level });
@@ -144,18 +149,17 @@ describe.each(kinds)('a %s', (kind) => {
   });
 
   test.each([
-    ['the request bypasses the cache', {}, { bypassesCache: true }],
+    ['the request bypasses the cache', {}, uncached],
     ['the cache has no memory', { readCache: { maxBytes: 0 } }, {}],
-  ])('polls nothing if %s', async (_name, options, consistency) => {
+  ])('polls nothing if %s', async (_name, options, scope) => {
     const { read, countCalls } = await openGroups({}, options);
     for (let reads = 0; reads < 4; reads++)
-      expect((await read(kind, consistency)).receipt.validated).toBeUndefined();
+      expect((await read(kind, {}, scope)).receipt.validated).toBeUndefined();
     expect(countCalls('poll')).toBe(0);
   });
 });
 
 describe.each(['range', 'find'])('a %s for a count', (kind) => {
-  const bare = { allowsBareKeys: true };
   const keysOf = ({ edges, bareKeys = [] }) => [
     ...bareKeys,
     ...edges.map(({ entry }) => entry.key),
@@ -170,11 +174,11 @@ describe.each(['range', 'find'])('a %s for a count', (kind) => {
       let bareHits = 0;
       // Without `equal`, a key can also move within a page, and between pages.
       const args = kind === 'find' ? { index: 'byGroup', to: '3', first: 3 } : requests.range;
-      async function walk(options, after?) {
-        const page = await here.call(kind, { ...args, after }, options);
+      async function walk(flags, scope, after?) {
+        const page = await here.call(kind, { ...args, ...flags, after }, {}, scope);
         if (page.receipt.validated && page.bareKeys?.length > 0) bareHits += 1;
         const cursor = page.endCursor ?? page.edges.at(-1)?.cursor;
-        return [keysOf(page).sort(), ...(page.hasNextPage ? await walk(options, cursor) : [])];
+        return [keysOf(page).sort(), ...(page.hasNextPage ? await walk(flags, scope, cursor) : [])];
       }
       for (let step = 0; step < 120; step++) {
         const [key, group] = [pick([...'abcdefghix']), pick([1, 1, 2, 3])];
@@ -182,10 +186,10 @@ describe.each(['range', 'find'])('a %s for a count', (kind) => {
         if (action === 'delete') await there.call('delete', { key });
         else if (action === 'wait') await clock.advance(700);
         else await there.put(key, { group, step }, action === 'put' ? {} : { ttlSeconds: 1 });
-        const pages = await walk(bare);
+        const pages = await walk({ allowsBareKeys: true }, {});
         expect([step, pages.flat().sort()]).toEqual([
           step,
-          (await walk({ bypassesCache: true })).flat().sort(),
+          (await walk({}, uncached)).flat().sort(),
         ]);
       }
       expect(bareHits).toBeGreaterThan(30);
@@ -194,13 +198,13 @@ describe.each(['range', 'find'])('a %s for a count', (kind) => {
 
   test('is kept although its values are too large for that, and reads only a row that changes', async () => {
     const options = { readCache: { maxBytes: 200_000 } };
-    const { read, warm, there, countCalls } = await openGroups({}, options);
+    const { read, readBare, warm, there, countCalls } = await openGroups({}, options);
     const large = { group: 1, text: 'x'.repeat(50_000) };
     for (const key of 'bd') await there.put(key, large);
-    await warm(kind, bare);
+    await warm(kind, {}, readBare);
     await there.put('d', { ...large, isNew: true });
     const scans = countCalls('scan', 'sum');
-    expect(keysOf(await read(kind, bare))).toEqual(['b', 'd', 'f']);
+    expect(keysOf(await readBare(kind))).toEqual(['b', 'd', 'f']);
     expect(countCalls('scan', 'sum')).toBe(scans);
     expect(rowsOf(await read(kind)).rows).toHaveLength(3);
   });
@@ -209,23 +213,23 @@ describe.each(['range', 'find'])('a %s for a count', (kind) => {
     ['put', { key: 'c', value: '{"group":1}' }, ['b', 'c', 'd']],
     ['delete', { key: 'd' }, ['b', 'f', 'h']],
   ])("reflects a session's %s that the witnesses lack", async (method, args, keys) => {
-    const { bench, read, warm, there } = await openGroups();
+    const { bench, readBare, warm, there } = await openGroups();
     const level = 'SESSION';
-    await warm(kind, { ...bare, level });
+    await warm(kind, { level }, readBare);
     const only = bench.replica('eu-3');
     for (const replica of bench.replicas) if (replica !== only) replica.only('swap', 'refuse');
     const { session } = await there.call(method, args, { level });
     for (const replica of bench.replicas) replica.all(undefined);
-    expect(keysOf(await read(kind, { ...bare, level, session })).sort()).toEqual(keys);
+    expect(keysOf(await readBare(kind, { level, session })).sort()).toEqual(keys);
   });
 
   test('keeps the cell of a version whose dependencies a session must inherit', async () => {
-    const { read, warm, there } = await openGroups();
+    const { readBare, warm, there } = await openGroups();
     const level = 'CAUSAL';
     const { session } = await there.put('z', { group: 2 }, {}, { level });
     await there.put('c', { group: 1 }, {}, { level, session });
-    await warm(kind, bare);
-    const { edges, bareKeys } = await read(kind, bare);
+    await warm(kind, {}, readBare);
+    const { edges, bareKeys } = await readBare(kind);
     expect([bareKeys, keysOf({ edges })]).toEqual([['b', 'd'], ['c']]);
   });
 });
@@ -259,8 +263,7 @@ test.each([
     const { bench, here, read, warm, clock } = await openGroups();
     const delays = { scan: { afterMs: scanMs } };
     for (const replica of bench.replicas) replica.fate = (call) => delays[call];
-    for (let reads = 0; reads < 40; reads++)
-      await read('find', { bypassesCache: true, level: 'ALL' });
+    for (let reads = 0; reads < 40; reads++) await read('find', { level: 'ALL' }, uncached);
     await warm('find');
     for (let reads = 0; reads < 15; reads++) await here.get({ level: 'ALL' });
     const { replica } = (await read('find')).receipt.replicas.find(({ status }) => status === 'OK');
@@ -337,9 +340,9 @@ describe('the reads of one query', () => {
 
   test('share one round of polls', async () => {
     const { read, query, countCalls } = await openQuery();
-    await read('find', query);
+    await read('find', {}, query);
     const polls = countCalls('poll');
-    expect((await read('getMany', query)).receipt.validated).toBe(true);
+    expect((await read('getMany', {}, query)).receipt.validated).toBe(true);
     expect(countCalls('poll')).toBe(polls);
   });
 
@@ -348,11 +351,11 @@ describe('the reads of one query', () => {
     ['range', { prefix: 'x' }],
   ])('are no older than a parent that a %s has read since', async (kind, args) => {
     const { read, query, here, there } = await openQuery();
-    await read('find', query);
+    await read('find', {}, query);
     await there.put('c', { group: 2 });
     await there.put('x', { parent: 'c' });
-    await here.call(kind, args, query);
-    expect(rowsOf(await read('getMany', query)).rows[1]).toEqual(['c', { group: 2 }]);
+    await here.call(kind, args, {}, query);
+    expect(rowsOf(await read('getMany', {}, query)).rows[1]).toEqual(['c', { group: 2 }]);
   });
 });
 

@@ -129,7 +129,7 @@ test.each([
 test('a page without values has the keys of a committed transaction', async () => {
   const world = await tasks();
   await world.hold('committed');
-  const page = await world.range({}, { level: 'QUORUM', omitValues: true });
+  const page = await world.range({ omitValues: true }, { level: 'QUORUM' });
   expect(keysOf(page)).toEqual(['changed', 'checked', 'created', 'untouched']);
   expect(page.edges.map(({ entry }) => entry.live[0].value)).toEqual(['', '', '', '']);
 });

@@ -37,7 +37,7 @@ test('getMany reads in batches and stops once the response is too large', async 
   const responseSize = createMeter(2_000);
   const args = { keyspace: 'carts', keys: names };
   const error = await rejectionOf(
-    bench.run(bench.store.getMany(me, args, { level: 'ALL', responseSize })),
+    bench.run(bench.store.getMany(me, args, { level: 'ALL' }, { responseSize })),
   );
   expect(error.code).toBe('LIMIT_EXCEEDED');
   for (const replica of bench.replicas) expect(replica.calls('read')).toHaveLength(64);
@@ -48,7 +48,7 @@ test('getMany reads each key once and returns the entries in request order', asy
   const responseSize = createMeter(Infinity);
   const keys = [...names, 'k0', 'k150'];
   const { entries } = await bench.run(
-    bench.store.getMany(me, { keyspace: 'carts', keys }, { level: 'ALL', responseSize }),
+    bench.store.getMany(me, { keyspace: 'carts', keys }, { level: 'ALL' }, { responseSize }),
   );
   expect(entries.map(({ key }) => key)).toEqual(keys);
   expect(responseSize.bytes).toBe(200 * 100);
@@ -58,7 +58,7 @@ test('getMany reads each key once and returns the entries in request order', asy
 test('get and range also count toward the response size', async () => {
   const bench = await seeded();
   const responseSize = createMeter(Infinity);
-  await bench.run(bench.store.get(me, { keyspace: 'carts', key: 'k7' }, { responseSize }));
-  await bench.run(bench.store.range(me, { keyspace: 'carts', first: 5 }, { responseSize }));
+  await bench.run(bench.store.get(me, { keyspace: 'carts', key: 'k7' }, {}, { responseSize }));
+  await bench.run(bench.store.range(me, { keyspace: 'carts', first: 5 }, {}, { responseSize }));
   expect(responseSize.bytes).toBe(6 * 100);
 });

@@ -9,7 +9,7 @@ test('a snapshot counts each value once, and stops reading when one is refused',
   withTransactions(async ({ here }) => {
     for (const name of names) await here.put(admin, name, 1_000);
     const send = (add) =>
-      here.store.snapshot(admin, { keys: names.map(ref) }, { responseSize: { add } });
+      here.store.snapshot(admin, { keys: names.map(ref) }, {}, { responseSize: { add } });
     let bytes = 0;
     await send((more) => (bytes += more));
     expect(bytes).toBe(4 * names.length);

@@ -64,10 +64,10 @@ function cachingLookups(): Defects {
   return {
     access(guard, store) {
       const results = new Map<string, GetManyResult>();
-      const getMany: Store['getMany'] = async (caller, args, options) => {
-        if (args.keyspace !== 'members') return store.getMany(caller, args, options);
+      const getMany: Store['getMany'] = async (caller, args, options, scope) => {
+        if (args.keyspace !== 'members') return store.getMany(caller, args, options, scope);
         const id = args.keys.join();
-        if (!results.has(id)) results.set(id, await store.getMany(caller, args, options));
+        if (!results.has(id)) results.set(id, await store.getMany(caller, args, options, scope));
         return results.get(id)!;
       };
       return guard(withOverrides(store, { getMany }));

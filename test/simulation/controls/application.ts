@@ -61,16 +61,19 @@ const overwritingMoves = overriding((store) => {
   const unconditional = (caller, args) =>
     isCascade(caller) ? { ...args, context: undefined } : args;
   return {
-    update: (caller, args, options) => store.update(caller, unconditional(caller, args), options),
-    delete: (caller, args, options) => store.delete(caller, unconditional(caller, args), options),
+    update: (caller, args, options, scope) =>
+      store.update(caller, unconditional(caller, args), options, scope),
+    delete: (caller, args, options, scope) =>
+      store.delete(caller, unconditional(caller, args), options, scope),
   };
 });
 
 /** Brings a task back after its cascade if one replica had it on another board. */
 const writingMovesBack = overriding((store, world) => ({
-  async delete(caller, args, options) {
+  async delete(caller, args, options, scope) {
     const { keyspace, key } = args;
-    if (!isCascade(caller) || keyspace !== 'Task') return store.delete(caller, args, options);
+    if (!isCascade(caller) || keyspace !== 'Task')
+      return store.delete(caller, args, options, scope);
     const { entry } = await store.get(caller, args, { level: 'QUORUM' });
     const { boardId } = JSON.parse(entry.live[0]?.value ?? '{}');
     const value = world.servers
@@ -83,18 +86,18 @@ const writingMovesBack = overriding((store, world) => ({
         .sleep(2_000)
         .then(writeBack)
         .catch(() => undefined);
-    return store.delete(caller, args, options);
+    return store.delete(caller, args, options, scope);
   },
 }));
 
 const waitingForAll = overriding((store) => ({
-  findEach: (caller, args, options) =>
-    store.findEach(caller, args, isCascade(caller) ? { ...options, level: 'ALL' } : options),
+  findEach: (caller, args, options, scope) =>
+    store.findEach(caller, args, isCascade(caller) ? { ...options, level: 'ALL' } : options, scope),
 }));
 
 const shorteningLists = overriding((store) => ({
-  async find(caller, args, options) {
-    const page = await store.find(caller, args, options);
+  async find(caller, args, options, scope) {
+    const page = await store.find(caller, args, options, scope);
     return isCascade(caller) ? page : { ...page, edges: page.edges.slice(1) };
   },
 }));
@@ -102,12 +105,12 @@ const shorteningLists = overriding((store) => ({
 const reusingLookups = overriding((store, { schedule }) => {
   const recent = new Map<string, { untilMs: number; result }>();
   return {
-    async getMany(caller, args, options) {
-      if (!options.isLookup) return store.getMany(caller, args, options);
+    async getMany(caller, args, options, scope) {
+      if (!args.isLookup) return store.getMany(caller, args, options, scope);
       const name = JSON.stringify(args);
       if ((recent.get(name)?.untilMs ?? 0) <= schedule.nowMs) {
         const untilMs = schedule.nowMs + 1_000;
-        recent.set(name, { untilMs, result: await store.getMany(caller, args, options) });
+        recent.set(name, { untilMs, result: await store.getMany(caller, args, options, scope) });
       }
       return recent.get(name)!.result;
     },
@@ -119,8 +122,8 @@ function listingStoredValues(): Defects {
     access(guard, store) {
       const guarded = guard(store);
       return withOverrides(guarded, {
-        async range(caller, args, options) {
-          const page = await guarded.range(caller, args, options);
+        async range(caller, args, options, scope) {
+          const page = await guarded.range(caller, args, options, scope);
           const edges = page.edges.map(({ entry, ...edge }) => {
             const { live } = toEntry(entry.keyspace, entry.key, { cell: entry.cell, nowMs: 0 });
             return { ...edge, entry: { ...entry, live } };

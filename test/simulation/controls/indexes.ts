@@ -8,7 +8,7 @@ import type {
 } from '../../../src/replication/replica/replica.ts';
 import { createDataStore } from '../../../src/data/service/data-store.ts';
 import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
-import type { ConsistencyOptions, RangeResult, Store } from '../../../src/data/service/store.ts';
+import type { RangeResult, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -57,8 +57,8 @@ function withoutAgreement({ store, deps, directory, ...rest }: AssembledStore): 
 
 function withoutSessionKeys({ store }: AssembledStore): Store {
   return withOverrides<Store>(store, {
-    async find(caller, args, { session, ...options }) {
-      const result = await store.find(caller, args, options);
+    async find(caller, args, { session, ...options }, scope) {
+      const result = await store.find(caller, args, options, scope);
       return { ...result, session: session ?? result.session };
     },
   });
@@ -68,11 +68,11 @@ function withoutSessionKeys({ store }: AssembledStore): Store {
 function withPartialCounts({ store }: AssembledStore): Store {
   let last: RangeResult | undefined;
   return withOverrides<Store>(store, {
-    async range(caller, args, options) {
+    async range(caller, args, options, scope) {
       try {
-        return (last = await store.range(caller, args, options));
+        return (last = await store.range(caller, args, options, scope));
       } catch (error) {
-        if (!options.onScanned || args.after === undefined || !last) throw error;
+        if (!args.onScanned || args.after === undefined || !last) throw error;
         const { receipt, session } = last;
         return { receipt, session, edges: [], hasNextPage: false, hasPreviousPage: true };
       }
@@ -81,12 +81,12 @@ function withPartialCounts({ store }: AssembledStore): Store {
 }
 
 function withCountsOnOneReplica({ store }: AssembledStore): Store {
-  const weaken = (options: ConsistencyOptions): ConsistencyOptions =>
-    options.onScanned ? { ...options, level: 'ONE' } : options;
+  const weakened = (kind: 'range' | 'find' | 'findEach') => (caller, args, options, scope) =>
+    store[kind](caller, args, args.onScanned ? { ...options, level: 'ONE' } : options, scope);
   return withOverrides<Store>(store, {
-    range: (caller, args, options) => store.range(caller, args, weaken(options)),
-    find: (caller, args, options) => store.find(caller, args, weaken(options)),
-    findEach: (caller, args, options) => store.findEach(caller, args, weaken(options)),
+    range: weakened('range'),
+    find: weakened('find'),
+    findEach: weakened('findEach'),
   });
 }
 

@@ -2,7 +2,7 @@ import type { AssembledStore } from '../../../src/app/assembly/store.ts';
 import { emptyCell } from '../../../src/replication/causality/cell.ts';
 import type { PolledChange, PollResult } from '../../../src/replication/replica/change-poller.ts';
 import type { CellRef, Replica } from '../../../src/replication/replica/replica.ts';
-import type { ConsistencyOptions, Store } from '../../../src/data/service/store.ts';
+import type { OperationScope, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import { Link } from '../world/link.ts';
 import type { Control } from './controls.ts';
@@ -98,14 +98,14 @@ class UnloggedLocksReplica extends MemoryReplica {
 
 /** Every field of a query shares its first poll, even below a parent that is newer. */
 function withFixedHorizon({ store }: AssembledStore): Store {
-  const fixed = ({ horizon, ...options }: ConsistencyOptions): ConsistencyOptions => ({
-    ...options,
+  const fixed = ({ horizon, ...scope }: OperationScope = {}): OperationScope => ({
+    ...scope,
     horizon: horizon && { ...horizon },
   });
   return withOverrides<Store>(store, {
-    getMany: (caller, args, options) => store.getMany(caller, args, fixed(options)),
-    range: (caller, args, options) => store.range(caller, args, fixed(options)),
-    find: (caller, args, options) => store.find(caller, args, fixed(options)),
+    getMany: (caller, args, options, scope) => store.getMany(caller, args, options, fixed(scope)),
+    range: (caller, args, options, scope) => store.range(caller, args, options, fixed(scope)),
+    find: (caller, args, options, scope) => store.find(caller, args, options, fixed(scope)),
   });
 }
 

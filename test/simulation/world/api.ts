@@ -49,7 +49,7 @@ export class Api {
     this.#services = {
       ...{ ...deps, schemas, jobs, tracing: noTracing },
       ...{
-        store: guarded ?? access.store,
+        store: guarded ? throughShorthands(guarded) : access.store,
         changes: access.protectFeed(gateway.feed),
         rules: access.rules,
       },

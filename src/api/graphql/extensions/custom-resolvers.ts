@@ -31,9 +31,9 @@ export function adaptField(type: string, field: Field): void {
   field.resolve = (isRoot ? asRoot(adapted) : adapted) as CustomResolver;
 }
 
-/** The guard passes the field's consistency options as the root value, and needs failures to be thrown. */
+/** The guard passes the field's `Call` as the root value, and needs failures to be thrown. */
 function asRoot(resolve: Resolver): Resolver {
-  return async (_consistency, args, request, info) => {
+  return async (_call, args, request, info) => {
     enterField(request, info);
     const result: unknown = await resolve(undefined, args, request, info);
     if (result instanceof Error) throw result;

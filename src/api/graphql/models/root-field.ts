@@ -1,5 +1,5 @@
 import type { GraphQLResolveInfo } from 'graphql';
-import type { ConsistencyOptions } from '../../../data/service/store.ts';
+import type { Call } from '../../../data/service/store.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { Arguments } from './reads/index-conditions.ts';
 
@@ -13,7 +13,7 @@ export interface RootField {
   /** The keyspace that the credential must have access to. */
   readonly model?: string;
   readonly run: (
-    options: ConsistencyOptions,
+    call: Call,
     args: Arguments,
     context: RequestContext,
     info: GraphQLResolveInfo,

@@ -1,6 +1,7 @@
 import { badInput } from '../../../base/errors.ts';
+import { withOptions } from '../../../data/service/call.ts';
 import type {
-  ConsistencyOptions,
+  Call,
   Expectation as StoreExpectation,
   RangeArguments,
   WriteOptions,
@@ -53,6 +54,6 @@ export function toExpectation({ absent, value, context }: Expectation): StoreExp
 }
 
 /** Overrides the level of `@consistency` and the headers, for an operation that is always LINEARIZABLE. */
-export function linearizable(options: ConsistencyOptions): ConsistencyOptions {
-  return { ...options, level: 'LINEARIZABLE', replicas: undefined };
+export function linearizable(call: Call): Call {
+  return withOptions(call, { level: 'LINEARIZABLE', replicas: undefined });
 }

@@ -7,6 +7,7 @@ import type {
   Resolvers,
 } from '../resolver-types.generated.ts';
 import { orUndefined, rangeArguments } from './arguments.ts';
+import { selectsValues } from '../documents/selected-fields.ts';
 
 export const indexResolvers: Pick<Resolvers, 'Index'> = {
   Index: {
@@ -33,8 +34,8 @@ export const indexResolvers: Pick<Resolvers, 'Index'> = {
 };
 
 export const indexQueries: Pick<QueryResolvers, 'find' | 'skippedKeys' | 'verifyIndex'> = {
-  find: (consistency, args, { store, principal }) =>
-    store.find(principal, findArguments(args), consistency),
+  find: (call, args, { store }, info) =>
+    store.scan(call, { kind: 'find', ...findArguments(args), omitValues: !selectsValues(info) }),
   skippedKeys: async (_root, { keyspace, index, reason, first, after }, { store, principal }) => {
     const page = await store.skippedKeys(principal, {
       keyspace,
@@ -56,8 +57,8 @@ export const indexMutations: Pick<
   MutationResolvers,
   'find' | 'createIndex' | 'repairClaims' | 'dropIndex'
 > = {
-  find: (consistency, args, { store, principal }) =>
-    store.find(principal, findArguments(args), consistency),
+  find: (call, args, { store }, info) =>
+    store.scan(call, { kind: 'find', ...findArguments(args), omitValues: !selectsValues(info) }),
   createIndex: async (_root, { keyspace, input }, { store, principal }) => {
     const { name, fields, unique } = input;
     const definition = { name, fields, ...(unique === true && { unique }) };

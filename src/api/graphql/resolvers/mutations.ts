@@ -8,47 +8,56 @@ import {
 } from './arguments.ts';
 import { toEdit } from './document-changes.ts';
 import { toKeyspaceChanges, toKeyspaceSettings } from './keyspaces.ts';
+import { startsSession } from '../consistency-options.ts';
 import type { Resolvers } from '../resolver-types.generated.ts';
 import { checkSupplied } from '../supplied-variables.ts';
 import { tenantMutations } from './tenants.ts';
 import { topologyMutations } from './topology.ts';
 import { transactionMutations } from './transactions.ts';
+import { selectsValues } from '../documents/selected-fields.ts';
+import { withOnlyTimeout } from '../../../data/service/call.ts';
 
 /** Reads inside a mutation bypass the `ReadLoader`, whose cache could predate an earlier write. */
 export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
   Mutation: {
-    put: (consistency, args, { store, principal }) => {
-      const { keyspace, key, value } = args;
-      return store.put(
-        principal,
-        { keyspace, key, value: value.text, ...writeOptions(args) },
-        consistency,
-      );
-    },
-    update: (consistency, args, { store, principal }) => {
-      const { keyspace, key } = args;
-      const changes = args.changes.map(toEdit);
-      return store.update(
-        principal,
-        { keyspace, key, changes, ...writeOptions(args) },
-        consistency,
-      );
-    },
-    increment: (consistency, args, { store, principal }) => {
-      const { keyspace, key, path, by } = args;
-      const changes = [{ kind: 'increment', path, value: String(by) }] as const;
-      return store.update(
-        principal,
-        { keyspace, key, changes, ...writeOptions(args) },
-        consistency,
-      );
-    },
-    delete: (consistency, args, { store, principal }) => {
-      const { keyspace, key } = args;
-      return store.delete(principal, { keyspace, key, ...writeOptions(args) }, consistency);
-    },
-    compareAndSet: (consistency, args, { store, principal }) => {
-      const request = {
+    put: (call, args, context, info) =>
+      context.store.write(call, {
+        kind: 'put',
+        keyspace: args.keyspace,
+        key: args.key,
+        value: args.value.text,
+        ...writeOptions(args),
+        startsSession: startsSession(call, context, info),
+      }),
+    update: (call, args, context, info) =>
+      context.store.write(call, {
+        kind: 'update',
+        keyspace: args.keyspace,
+        key: args.key,
+        changes: args.changes.map(toEdit),
+        ...writeOptions(args),
+        startsSession: startsSession(call, context, info),
+      }),
+    increment: (call, args, context, info) =>
+      context.store.write(call, {
+        kind: 'update',
+        keyspace: args.keyspace,
+        key: args.key,
+        changes: [{ kind: 'increment', path: args.path, value: String(args.by) }],
+        ...writeOptions(args),
+        startsSession: startsSession(call, context, info),
+      }),
+    delete: (call, args, context, info) =>
+      context.store.write(call, {
+        kind: 'delete',
+        keyspace: args.keyspace,
+        key: args.key,
+        ...writeOptions(args),
+        startsSession: startsSession(call, context, info),
+      }),
+    compareAndSet: (call, args, { store }) =>
+      store.write(linearizable(call), {
+        kind: 'compareAndSet',
         keyspace: args.keyspace,
         key: args.key,
         expect: toExpectation(args.expect),
@@ -57,11 +66,9 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         keepExpiry: orUndefined(args.keepExpiry),
         keepChildren: orUndefined(args.keepChildren),
         idempotencyKey: orUndefined(args.idempotencyKey),
-      };
-      return store.compareAndSet(principal, request, linearizable(consistency));
-    },
+      }),
     ...transactionMutations,
-    putMany: (consistency, { keyspace, items }, { store, principal }) => {
+    putMany: (call, { keyspace, items }, context, info) => {
       const writes = items.map((item) => ({
         key: item.key,
         value: item.value.text,
@@ -71,11 +78,16 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         keepExpiry: orUndefined(item.keepExpiry),
         idempotencyKey: orUndefined(item.idempotencyKey),
       }));
-      return store.putMany(principal, { keyspace, items: writes }, consistency);
+      return context.store.write(call, {
+        kind: 'putMany',
+        keyspace,
+        items: writes,
+        startsSession: startsSession(call, context, info),
+      });
     },
-    deleteMany: (consistency, { keyspace, keys }, { store, principal }) =>
-      store.deleteMany(principal, { keyspace, keys }, consistency),
-    deleteRange: async (consistency, args, { store, principal, marker }, info) => {
+    deleteMany: (call, { keyspace, keys }, { store }) =>
+      store.write(call, { kind: 'deleteMany', keyspace, keys }),
+    deleteRange: async (call, args, { store, principal, marker }, info) => {
       // One document may offer both a prefix and bounds, which cannot be combined.
       const hasBound = typeof (args.from ?? args.to) === 'string';
       const needed = hasBound ? ['from', 'to'] : ['prefix', 'from', 'to'];
@@ -83,13 +95,17 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         checkSupplied(info, needed, 'pass null for no bound. Nothing was deleted');
       // A later page continues a deletion that has started.
       if (!args.after) await marker?.before(principal, 'deleteRange');
-      const result = await store.deleteRange(principal, rangeArguments(args), consistency);
+      const result = await store.write(call, { kind: 'deleteRange', ...rangeArguments(args) });
       return { ...result, endCursor: result.endCursor ?? null };
     },
-    get: (consistency, { keyspace, key }, { store, principal }) =>
-      store.get(principal, { keyspace, key }, consistency),
-    range: (consistency, args, { store, principal }) =>
-      store.range(principal, rangeArguments(args), consistency),
+    get: (call, { keyspace, key }, { store }, info) =>
+      store.read(call, { kind: 'get', keyspace, key, omitValues: !selectsValues(info) }),
+    range: (call, args, { store }, info) =>
+      store.scan(call, {
+        kind: 'range',
+        ...rangeArguments(args),
+        omitValues: !selectsValues(info),
+      }),
     ...indexMutations,
     createKeyspace: (_root, { input }, { store, principal }) =>
       store.createKeyspace(principal, input.name, toKeyspaceSettings(input)),
@@ -109,16 +125,16 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
       await marker?.before(principal, 'dropKeyspace');
       return store.dropKeyspace(principal, name);
     },
-    resolveWrite: ({ timeoutMs, waitedMs }, { keyspace, key, writeId }, { store, principal }) =>
-      store.resolveWrite(principal, { keyspace, key, writeId }, { timeoutMs, waitedMs }),
-    awaitReplication: ({ timeoutMs, waitedMs }, args, { store, principal }) => {
-      const { keyspace, key, writeId, consistency: level } = args;
-      return store.awaitReplication(
-        principal,
-        { keyspace, key, writeId, level },
-        { timeoutMs, waitedMs },
-      );
-    },
+    resolveWrite: (call, { keyspace, key, writeId }, { store }) =>
+      store.resolve(withOnlyTimeout(call), { kind: 'resolveWrite', keyspace, key, writeId }),
+    awaitReplication: (call, { keyspace, key, writeId, consistency: level }, { store }) =>
+      store.resolve(withOnlyTimeout(call), {
+        kind: 'awaitReplication',
+        keyspace,
+        key,
+        writeId,
+        level,
+      }),
     ...tenantMutations,
     ...topologyMutations,
   },

@@ -15,44 +15,51 @@ import { topologyQueries } from './topology.ts';
 import { transactionQueries } from './transactions.ts';
 import { indexQueries } from './indexes.ts';
 import { checkAccess } from './access.ts';
+import { selectsValues } from '../documents/selected-fields.ts';
 
 export const queryResolvers: Pick<Resolvers, 'Query' | 'Node'> = {
   Query: {
-    get: (consistency, { keyspace, key }, { reads }) => reads.load({ keyspace, key, consistency }),
-    getMany: (consistency, { keyspace, keys }, { store, principal }) =>
-      store.getMany(principal, { keyspace, keys }, consistency),
-    range: (consistency, args, { store, principal }) =>
-      store.range(principal, rangeArguments(args), consistency),
-    copies: (consistency, { keyspace, key }, { store, principal }) =>
-      store.copies(principal, { keyspace, key }, consistency),
+    get: (call, { keyspace, key }, { reads }, info) =>
+      reads.load({ keyspace, key, omitValues: !selectsValues(info), call }),
+    getMany: (call, { keyspace, keys }, { store }, info) =>
+      store.read(call, { kind: 'getMany', keyspace, keys, omitValues: !selectsValues(info) }),
+    range: (call, args, { store }, info) =>
+      store.scan(call, {
+        kind: 'range',
+        ...rangeArguments(args),
+        omitValues: !selectsValues(info),
+      }),
+    copies: (call, { keyspace, key }, { store }) =>
+      store.copies(call.caller, { keyspace, key }, call.options, call),
     history: async ({ responseSize }, { keyspace, key, minutes }, context) => {
       const { admission, changes, principal } = context;
-      const history = await withReadMeter(admission, { caller: principal, options: {} }, () =>
+      const history = await withReadMeter(admission, { caller: principal }, () =>
         changes.history(principal, { keyspace, key, minutes }),
       );
       for (const { version } of history.versions)
         responseSize?.add(Buffer.byteLength(version.value ?? ''));
       return history;
     },
-    conflicts: (consistency, { keyspace, prefix, first, after }, { store, principal }) => {
-      const request = {
+    conflicts: (call, { keyspace, prefix, first, after }, { store }, info) =>
+      store.scan(call, {
+        kind: 'conflicts',
         keyspace,
         prefix: orUndefined(prefix),
         first: orUndefined(first),
         after: orUndefined(after),
-      };
-      return store.conflicts(principal, request, consistency);
-    },
-    node: async (consistency, { id }, context): Promise<Awaited<ResolversTypes['Node']> | null> => {
+        omitValues: !selectsValues(info),
+      }),
+    node: async (call, { id }, context, info): Promise<Awaited<ResolversTypes['Node']> | null> => {
       const ref = parseId(id);
       switch (ref.type) {
         case 'Entry': {
           authorizeKeyspace(context.principal, ref.keyspace);
           const { keyspace, key } = ref;
-          const reading = context.reads.load({ keyspace, key, consistency });
+          const omitValues = !selectsValues(info);
+          const reading = context.reads.load({ keyspace, key, omitValues, call });
           const result = await reading.catch(nullWhenNoKeyspace);
           // `Entry` has no `session` field, so record the token for the response here.
-          recordSession(result, consistency.session, context);
+          recordSession(result, call.options.session, context);
           return result?.entry ?? null;
         }
         case 'Keyspace':

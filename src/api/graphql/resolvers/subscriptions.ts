@@ -18,7 +18,7 @@ export const subscriptionResolvers: Pick<
 > = {
   Subscription: {
     changes: {
-      subscribe: ({ level }, args, context) => {
+      subscribe: ({ options: { level } }, args, context) => {
         const { allowedLevels } = context.account.quota;
         if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
         return context.changes.subscribe(context.principal, {
@@ -33,7 +33,7 @@ export const subscriptionResolvers: Pick<
       resolve: (event: unknown) => event as never,
     },
     conflicts: {
-      subscribe: async ({ level }, { keyspace, prefix }, context) => {
+      subscribe: async ({ options: { level } }, { keyspace, prefix }, context) => {
         const { allowedLevels } = context.account.quota;
         if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
         const request = {

@@ -9,15 +9,16 @@ import { linearizable, orUndefined, toExpectation } from './arguments.ts';
 import { toEdit } from './document-changes.ts';
 
 export const transactionQueries: Pick<QueryResolvers, 'snapshot'> = {
-  snapshot: (consistency, { keys, hold, ticket }, { store, principal, progress }) => {
+  snapshot: (call, { keys, hold, ticket }, { store, progress }, info) => {
     const { stepAside } = progress;
     const request = { keys, hold: hold ? keys : [], ticket: orUndefined(ticket), stepAside };
-    return store.snapshot(principal, request, linearizable(consistency));
+    const omitValues = !selectsValues(info);
+    return store.read(linearizable(call), { kind: 'snapshot', ...request, omitValues });
   },
 };
 
 export const transactionMutations: Pick<MutationResolvers, 'transact'> = {
-  transact: (consistency, args, { store, principal }, info) => {
+  transact: (call, args, { store }, info) => {
     // An explicit null bypasses the default of an argument.
     const checks = (orUndefined(args.checks) ?? []).map(({ keyspace, key, expect }) => ({
       keyspace,
@@ -31,8 +32,8 @@ export const transactionMutations: Pick<MutationResolvers, 'transact'> = {
       idempotencyKey: orUndefined(args.idempotencyKey),
       ticket: orUndefined(args.ticket),
     };
-    const responseSize = selectsValues(info) ? consistency.responseSize : undefined;
-    return store.transact(principal, request, { ...linearizable(consistency), responseSize });
+    const responseSize = selectsValues(info) ? call.responseSize : undefined;
+    return store.write({ ...linearizable(call), responseSize }, { kind: 'transact', ...request });
   },
 };
 

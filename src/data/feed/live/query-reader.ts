@@ -6,7 +6,6 @@ import type { Hub } from '../hub/hub.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
 import { readLevelOf, type FeedLevel, type FeedReadLevel } from '../subscription/feed-level.ts';
 import { createLookup } from '../subscription/lookup.ts';
-import { readOptions } from '../subscription/read-options.ts';
 
 export interface QueryReaderOptions {
   readonly store: Pick<Store, 'get' | 'find'>;
@@ -36,7 +35,7 @@ export interface MatchPage {
   readonly isPartial: boolean;
 }
 
-const fromAll = readOptions('ALL', 1_000);
+const fromAll: ConsistencyOptions = { level: 'ALL', timeoutMs: 1_000 };
 
 /**
  * Reads for one live query, at its level. At ONE it tries ALL and then QUORUM, because the client may have read from any
@@ -54,7 +53,7 @@ export class QueryReader {
   async page(page: Page): Promise<MatchPage> {
     const { level, keyspace } = this.#options;
     const complete = level === 'ONE' ? await this.#findAtAll(page) : undefined;
-    const result = complete ?? (await this.#find(page, readOptions(this.#level)));
+    const result = complete ?? (await this.#find(page, { level: this.#level }));
     const { edges, receipt, hasNextPage, endCursor } = result;
     return {
       matches: edges.map(({ entry }) => ({
@@ -71,7 +70,7 @@ export class QueryReader {
   async canRead(page: Page, { fromEveryReplica }: { fromEveryReplica: boolean }): Promise<boolean> {
     const probe = fromEveryReplica
       ? this.#findAtAll(page)
-      : this.#find(page, readOptions(this.#level)).catch(() => undefined);
+      : this.#find(page, { level: this.#level }).catch(() => undefined);
     return (await probe) !== undefined;
   }
 
@@ -83,8 +82,8 @@ export class QueryReader {
     }
     const { entry, receipt } = await store.get(
       caller,
-      { keyspace: keyspace.name, key },
-      readOptions(level),
+      { keyspace: keyspace.name, key, finishesIntents: true },
+      { level },
     );
     const cell = cellOfGeneration(keyspace.storageName, entry);
     return { key, cell, confirmedBy: receipt.answered };
@@ -98,6 +97,7 @@ export class QueryReader {
 
   #find(page: Page, options: ConsistencyOptions): Promise<RangeResult> {
     const { store, caller, keyspace, query } = this.#options;
-    return store.find(caller, { ...query, ...page, keyspace: keyspace.name }, options);
+    const args = { ...query, ...page, keyspace: keyspace.name, finishesIntents: true };
+    return store.find(caller, args, options);
   }
 }

@@ -3,7 +3,6 @@ import type { Caller, ConsistencyOptions, Store } from '../../service/store.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
 import type { SubscriptionOptions } from './contract.ts';
 import type { FeedReadLevel } from './feed-level.ts';
-import { readOptions } from './read-options.ts';
 
 const readAllTimeoutMs = 500;
 
@@ -26,13 +25,13 @@ export function createLookup(
 ): SubscriptionOptions<unknown>['lookup'] {
   return async (key) => {
     const read = (options: ConsistencyOptions) =>
-      store.get(caller, { keyspace: keyspace.name, key }, options);
+      store.get(caller, { keyspace: keyspace.name, key, finishesIntents: true }, options);
     const wasClearing = isClearing?.();
     const complete = await (staysLocal
-      ? read(readOptions(level))
-      : read(readOptions('ALL', readAllTimeoutMs)).catch(() => undefined));
+      ? read({ level })
+      : read({ level: 'ALL', timeoutMs: readAllTimeoutMs }).catch(() => undefined));
     const isComplete = complete !== undefined && !wasClearing && !isClearing?.();
-    const { entry } = complete ?? (await read(readOptions(level)));
+    const { entry } = complete ?? (await read({ level }));
     return { cell: cellOfGeneration(keyspace.storageName, entry), isComplete };
   };
 }

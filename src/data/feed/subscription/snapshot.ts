@@ -4,7 +4,6 @@ import { cellOfGeneration } from '../keyspaces/generations.ts';
 import type { Selector } from '../selector.ts';
 import type { SnapshotEntry } from './contract.ts';
 import type { FeedReadLevel } from './feed-level.ts';
-import { readOptions } from './read-options.ts';
 
 interface SnapshotOptions {
   readonly store: Pick<Store, 'get' | 'getMany' | 'range'>;
@@ -31,7 +30,8 @@ export async function* readSnapshot(
   const { storageName, keys } = selector;
   const { keyspace, key, prefix, from, to } = args;
   if (typeof key === 'string') {
-    const { entry, receipt } = await store.get(caller, { keyspace, key }, readOptions(level));
+    const read = { keyspace, key, finishesIntents: true };
+    const { entry, receipt } = await store.get(caller, read, { level });
     yield [{ key, cell: cellOfGeneration(storageName, entry), confirmedBy: receipt.answered }];
     return;
   }
@@ -47,7 +47,7 @@ export async function* readSnapshot(
     first: pageSize,
   };
   for (let after: string | undefined, more = true; more;) {
-    const page = await store.range(caller, { ...bounds, after }, readOptions(level));
+    const page = await store.range(caller, { ...bounds, after, finishesIntents: true }, { level });
     yield page.edges.map(({ entry }) => ({
       key: entry.key,
       cell: cellOfGeneration(storageName, entry),
@@ -66,8 +66,8 @@ async function* readKeys(
     const keys = listed.slice(start, start + keysPerRead);
     const { entries, receipt } = await store.getMany(
       caller,
-      { keyspace, keys },
-      readOptions(level),
+      { keyspace, keys, finishesIntents: true },
+      { level },
     );
     yield entries.map((entry) => ({
       key: entry.key,

@@ -12,6 +12,7 @@ import {
   findDeleted,
   readChildren,
   readOptions,
+  uncached,
   type CascadeDeps,
 } from './reads.ts';
 import { cascadeSuffix, followsParent, lostMove, movedRecord, parentsOf } from './verdicts.ts';
@@ -146,7 +147,7 @@ async function restoreMoved(
 ): Promise<Progress['attempts']> {
   const batch = { keyspace: link.child.name, keys: tasks.map(({ key }) => key) };
   const options = readOptions(link.child, 'QUORUM');
-  const { entries } = await deps.store.getMany({ tenant: link.tenant }, batch, options);
+  const { entries } = await deps.store.getMany({ tenant: link.tenant }, batch, options, uncached);
   const unfinished = new Set<string>();
   await forEachLimited(entries, sliceSizeOf(link.child).writes, async (entry) => {
     const movedTo = lostMove(link, entry);
@@ -206,7 +207,7 @@ async function scanPage(
   const { tenant, child, index } = link;
   // Null sorts before the strings.
   const query = { keyspace: child.name, index, from: '""', first: maxChildren, after };
-  const page = await deps.store.find({ tenant }, query, readOptions(child, 'QUORUM'));
+  const page = await deps.store.find({ tenant }, query, readOptions(child, 'QUORUM'), uncached);
   const ids = page.edges.flatMap(({ entry }) => parentsOf(link, entry).flatMap((id) => id ?? []));
   return { stamp, after: cursorAfter(page), deleted: await findDeleted(deps, link, ids) };
 }

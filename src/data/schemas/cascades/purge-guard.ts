@@ -2,7 +2,7 @@ import { LRUCache } from 'lru-cache';
 import type { CellRef } from '../../../replication/replica/cell-ref.ts';
 import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { isOpen, linksOf, type Link } from '../../metadata/keyspaces/link.ts';
-import { findDeleted, readOptions, type CascadeDeps } from './reads.ts';
+import { findDeleted, readOptions, uncached, type CascadeDeps } from './reads.ts';
 
 /** A link is as old as any tombstone that it needs, so this matters only just after a restore. */
 const linksMaxAgeMs = 2_000;
@@ -30,7 +30,8 @@ export class PurgeGuard {
       if (parent.storageName !== storageName) continue;
       if (!isOpen(link)) return true;
       const query = { keyspace: child.name, index, equal: [JSON.stringify(key)], first: 1 };
-      const { edges, hasNextPage } = await store.find({ tenant }, query, readOptions(child, 'ALL'));
+      const options = readOptions(child, 'ALL');
+      const { edges, hasNextPage } = await store.find({ tenant }, query, options, uncached);
       if (edges.length === 0 && !hasNextPage) continue;
       if ((await findDeleted(this.#deps, link, [key])).length === 0) continue;
       isNeeded = true;

@@ -9,7 +9,13 @@ import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { levels } from '../../metadata/levels.ts';
 import { maxBatchSize } from '../../service/request/validation.ts';
 import { isValidKey } from '../../metadata/keyspaces/key-checks.ts';
-import type { ConsistencyOptions, Entry, Page, Store } from '../../service/store.ts';
+import type {
+  ConsistencyOptions,
+  Entry,
+  OperationScope,
+  Page,
+  Store,
+} from '../../service/store.ts';
 import type { Link } from '../../metadata/keyspaces/link.ts';
 import { isPrepared, mayHideRevival } from '../../metadata/keyspaces/prepared-cascades.ts';
 import { isDeleted } from './verdicts.ts';
@@ -29,12 +35,10 @@ export const cascadeTimeoutMs = 5_000;
 
 export function readOptions({ minimumReadLevel }: Keyspace, level: ReadLevel): ConsistencyOptions {
   const isTooWeak = levels[level].strength < levels[minimumReadLevel].strength;
-  return {
-    level: isTooWeak ? minimumReadLevel : level,
-    bypassesCache: true,
-    timeoutMs: cascadeTimeoutMs,
-  };
+  return { level: isTooWeak ? minimumReadLevel : level, timeoutMs: cascadeTimeoutMs };
 }
+
+export const uncached: OperationScope = { bypassesCache: true };
 
 /** Returns those of the IDs that a majority holds as deleted. Throws CONFLICT if the keyspace has been replaced. */
 export async function findDeleted(
@@ -49,7 +53,8 @@ export async function findDeleted(
   const deleted: string[] = [];
   for (let from = 0; from < keys.length; from += maxBatchSize) {
     const batch = { keyspace: parent.name, keys: keys.slice(from, from + maxBatchSize) };
-    const { entries } = await store.getMany({ tenant }, batch, readOptions(parent, level));
+    const options = readOptions(parent, level);
+    const { entries } = await store.getMany({ tenant }, batch, options, uncached);
     checkGeneration(parent, entries);
     const checking = mapWithPauses(coordinator.clock, entries, (entry) => {
       if (isDeleted(link, entry)) deleted.push(entry.key);
@@ -88,6 +93,7 @@ export async function readChildren(
       { tenant },
       { keyspace: child.name, index, queries },
       readOptions(child, hasMajority ? 'QUORUM' : 'ALL'),
+      uncached,
     );
     const entries = pages.flatMap(({ edges }) => edges.map(({ entry }) => entry));
     checkGeneration(child, entries);

@@ -6,7 +6,7 @@ import { stalenessLimitMs } from '../../metadata/keyspaces/default-bound.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { describeMinimum, levels, type LevelName } from '../../metadata/levels.ts';
 import { checkInteger } from '../request/validation.ts';
-import type { ConsistencyOptions } from '../store.ts';
+import type { Call, ConsistencyOptions } from '../store.ts';
 
 const field = 'maxStalenessMs';
 
@@ -35,10 +35,12 @@ export interface Bound {
 /** Returns undefined if the read has no bound. Throws BAD_USER_INPUT and LEVEL_NOT_ALLOWED. */
 export function requestedBound(
   keyspace: Keyspace,
-  options: ConsistencyOptions,
+  call: Pick<Call, 'options' | 'allowsDefaultBound'>,
+  isLookup = false,
 ): RequestedBound | undefined {
-  const { maxStalenessMs: ms, level: named, replicas } = options;
-  if (ms === undefined) return defaultBound(keyspace, options);
+  const { maxStalenessMs: ms, level: named, replicas } = call.options;
+  if (ms === undefined)
+    return call.allowsDefaultBound ? defaultBound(keyspace, call.options) : undefined;
   checkInteger(field, ms, { min: 0, max: stalenessLimitMs });
   if (replicas !== undefined)
     throw badInput(`Argument "${field}" needs a level, not a count. Remove "replicas".`, field);
@@ -48,16 +50,16 @@ export function requestedBound(
     if (named !== undefined)
       throw badInput(`A ${level} read cannot be stale. Remove "consistency" or "${field}".`, field);
   }
-  if (!options.isLookup) checkMinimum(keyspace, ms);
+  if (!isLookup) checkMinimum(keyspace, ms);
   return { ms, level, fillLevel: fillLevelOf(keyspace, level) };
 }
 
 function defaultBound(
   keyspace: Keyspace,
-  { allowsDefaultBound, level, replicas }: ConsistencyOptions,
+  { level, replicas }: ConsistencyOptions,
 ): RequestedBound | undefined {
   const { defaultMaxStalenessMs: ms, defaultReadLevel } = keyspace;
-  if (!ms || !allowsDefaultBound || level !== undefined || replicas !== undefined) return undefined;
+  if (!ms || level !== undefined || replicas !== undefined) return undefined;
   return { ms, level: defaultReadLevel, fillLevel: fillLevelOf(keyspace, defaultReadLevel) };
 }
 
@@ -94,11 +96,6 @@ function checkMinimum(keyspace: Keyspace, ms: number): void {
     `Keyspace "${name}" requires reads at ${describeMinimum(minimum)}, so "${field}" cannot exceed its defaultMaxStalenessMs (${limit}); got ${ms}.`,
     { asked: `${field}: ${ms}`, allowed, limit },
   );
-}
-
-/** Returns the options for a request that is built on `range` but accepts no bound. */
-export function withoutBound(options: ConsistencyOptions): ConsistencyOptions {
-  return { ...options, maxStalenessMs: undefined, allowsDefaultBound: false };
 }
 
 /** Returns a plan that meets both the request's own plan and the fill level. */

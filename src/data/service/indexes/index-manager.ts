@@ -66,7 +66,8 @@ export class IndexManager implements IndexAdministration {
   async #checkStoredLists(keyspace: Keyspace, input: IndexInput): Promise<void> {
     if (!usersCanWriteList(input, keyspace.rules)) return;
     checkCanAdd(keyspace.name, keyspace.indexes ?? [], input);
-    const { deadlineMs } = requestTimes({}, this.#deps.coordinator.clock, this.#deps.timeouts);
+    const { coordinator, timeouts } = this.#deps;
+    const { deadlineMs } = requestTimes({ options: {} }, coordinator.clock, timeouts);
     const deps = { ...this.#deps, onPage: () => Promise.resolve(), untilMs: deadlineMs };
     const found = await findMisfits(deps, keyspace, storedListCheckOf(input));
     if (!found) return;
@@ -174,7 +175,7 @@ export class IndexManager implements IndexAdministration {
   /** Accepts a closed keyspace, because `keyspaces` lists those too. */
   async #resolve({ tenant }: Caller, args: IndexRef): Promise<IndexRequest> {
     const { directory, coordinator, timeouts } = this.#deps;
-    const { deadlineMs } = requestTimes({}, coordinator.clock, timeouts);
+    const { deadlineMs } = requestTimes({ options: {} }, coordinator.clock, timeouts);
     const cached =
       (await directory.find(tenant, args.keyspace, deadlineMs)) ??
       (await directory.require(tenant, args.keyspace, deadlineMs));

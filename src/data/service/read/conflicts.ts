@@ -2,10 +2,10 @@ import { valueBytes } from '../../../replication/coordinator/range/page-fill.ts'
 import { combineReceipts, type Receipt } from '../../../replication/coordinator/receipt.ts';
 import { discardReads } from '../../../replication/replica/read-meter.ts';
 import { checkPage } from '../request/validation.ts';
+import { withOptions, withoutBound, withTimeLeft } from '../call.ts';
 import { isInConflict } from '../entry.ts';
-import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
-import type { Call, ConflictsArguments, ConsistencyOptions, RangeResult } from '../store.ts';
-import { withoutBound } from '../cache/bound.ts';
+import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
+import type { Call, RangeResult, RequestArguments } from '../store.ts';
 import { range, type RangeDeps } from './range.ts';
 
 const scanBatchSize = 1_000;
@@ -17,30 +17,27 @@ const timeBudgetFraction = 0.5;
  */
 export async function findConflicts(
   deps: RangeDeps & { readonly timeouts: TimeoutRules },
-  { caller, options }: Call,
-  args: ConflictsArguments,
+  call: Call,
+  args: RequestArguments<'conflicts'>,
 ): Promise<RangeResult> {
   const { clock } = deps.coordinator;
   const { limit } = checkPage(args.first, undefined);
-  const { startMs, deadlineMs } = requestTimes(options, clock, deps.timeouts);
+  const { startMs, deadlineMs } = requestTimes(call, clock, deps.timeouts);
   const edges: RangeResult['edges'][number][] = [];
   const receipts: Receipt[] = [];
   let { after } = args;
-  let session = options.session;
+  let { session } = call.options;
+  // Only the keys in conflict count toward the response size.
+  const unmetered = { ...withoutBound(call), responseSize: undefined };
   for (;;) {
     const leftMs = Math.ceil(deadlineMs - clock.monotonicMs());
-    // Only the keys in conflict count toward the response size.
-    const pageOptions: ConsistencyOptions = {
-      ...withTimeLeft(withoutBound(options), leftMs),
-      session,
-      responseSize: undefined,
-    };
+    const pageCall = withTimeLeft(withOptions(unmetered, { session }), leftMs);
     const batch = { ...args, first: scanBatchSize, after };
-    const page = await range(deps, { caller, options: pageOptions }, batch);
+    const page = await range(deps, pageCall, batch);
     const { conflicts, hasMore, endCursor } = takeConflicts(page, limit - edges.length);
     edges.push(...conflicts);
-    if (!options.omitValues)
-      for (const { entry } of conflicts) options.responseSize?.add(valueBytes(entry.cell));
+    if (!args.omitValues)
+      for (const { entry } of conflicts) call.responseSize?.add(valueBytes(entry.cell));
     discardReads();
     receipts.push(page.receipt);
     session = page.session;

@@ -25,12 +25,12 @@ export interface CopiesDeps {
  */
 export async function readCopies(
   { coordinator, cluster, directory, timeouts }: CopiesDeps,
-  { caller, options }: Call,
+  call: Call,
   args: KeyRef,
 ): Promise<readonly KeyCopy[]> {
   const { clock } = coordinator;
-  const { deadlineMs } = requestTimes(options, clock, timeouts);
-  const keyspace = await directory.require(caller.tenant, args.keyspace, deadlineMs);
+  const { deadlineMs } = requestTimes(call, clock, timeouts);
+  const keyspace = await directory.require(call.caller.tenant, args.keyspace, deadlineMs);
   const { targets, convergence, ref } = cluster.placeKey(keyspace, checkKey(args.key));
   // Omit the epoch, so that a replica responds even if it no longer owns the key.
   const { tenant, storageName, key } = ref;
@@ -46,7 +46,7 @@ export async function readCopies(
   return attempts.map((attempt) => {
     const { replica } = attempt.target;
     const cell = attempt.reply?.cell;
-    if (cell) options.responseSize?.add(valueBytes(cell));
+    if (cell) call.responseSize?.add(valueBytes(cell));
     return {
       ...outcomeOf(attempt, behind.has(replica.id) ? 'STALE' : attempt.status),
       incarnation: replica.incarnation ?? '',

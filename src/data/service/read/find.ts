@@ -23,11 +23,11 @@ import { asFresh } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import type { ScanFlags } from '../request-flags.ts';
 import { currentVersion, shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type {
-  FindArguments,
-  FindEachArguments,
   IndexQuery,
+  IndexRef,
   SkippedKeyPage,
   SkippedKeysArguments,
 } from '../indexes/index-api.ts';
@@ -52,11 +52,12 @@ import type { Signer } from '../signing/signer.ts';
 import type {
   Call,
   Caller,
-  ConsistencyOptions,
   Entry,
   FindEachResult,
   Page,
   RangeResult,
+  RequestArguments,
+  ResponseSizeMeter,
 } from '../store.ts';
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
 import type { Reader, ReadOptions } from './reader.ts';
@@ -79,40 +80,40 @@ export interface FindDeps {
 /** Reads one page of an index. A session finds its own writes, and no entry is older than what it has seen. */
 export async function find(
   deps: FindDeps,
-  { caller, options }: Call,
-  args: FindArguments,
+  call: Call,
+  args: RequestArguments<'find'>,
 ): Promise<RangeResult> {
   const { requests } = deps;
-  const scope = await requests.start(caller, args.keyspace, {
-    options,
+  const scope = await requests.start(call, args.keyspace, {
     path: 'range',
     mayBeStale: true,
+    finishesIntents: args.finishesIntents,
   });
-  const read = await startIndexRead(deps, scope, args.index, options);
-  const page = await readQuery(deps, read, args, options);
+  const read = await startIndexRead(deps, scope, args);
+  const page = await readQuery(deps, read, args, call.responseSize);
   return requests.finish(scope, await requests.fitSession(scope, sessionAfter(read, [page])), page);
 }
 
 /** Like `find` for each query. The pages are read concurrently, so that their replica calls share statements. */
 export async function findEach(
   deps: FindDeps & { readonly timeouts: TimeoutRules },
-  { caller, options }: Call,
-  { keyspace, index, queries }: FindEachArguments,
+  call: Call,
+  args: RequestArguments<'findEach'>,
 ): Promise<FindEachResult> {
   const { requests, coordinator, timeouts } = deps;
+  const { queries } = args;
   checkCount(queries.length, 'queries');
-  const scope = await requests.start(caller, keyspace, {
-    options,
+  const scope = await requests.start(call, args.keyspace, {
     path: 'range',
     mayBeStale: true,
-    times: requestTimes(options, coordinator.clock, timeouts, queries.length - 1),
+    times: requestTimes(call, coordinator.clock, timeouts, queries.length - 1),
   });
-  const read = await startIndexRead(deps, scope, index, options);
+  const read = await startIndexRead(deps, scope, args);
   const pages: Page[] = [];
   const maxRunning = concurrentPages(coordinator.pageBytes / scope.keyspace.maxValueBytes, queries);
   const run = async ([at, query]: [number, IndexQuery]): Promise<void> => {
-    if (options.isAbandoned?.()) throw abandonedError();
-    pages[at] = await readQuery(deps, read, query, options);
+    if (call.isAbandoned?.()) throw abandonedError();
+    pages[at] = await readQuery(deps, read, query, call.responseSize);
   };
   await forEachWithRoom(queries.entries(), maxRunning, run, isOverloaded);
   for (const { receipt } of pages) requests.record(scope, receipt);
@@ -143,45 +144,44 @@ interface IndexRead {
   readonly readOptions: ReadOptions & ResolvedLevel;
   /** Reads the keys that the session lists, once. Undefined at a level that ignores the session. */
   readonly knownCells: (() => Promise<KnownCells | undefined>) | undefined;
-  readonly allowsBareKeys: boolean;
+  readonly flags: ScanFlags;
 }
 
 async function startIndexRead(
   deps: FindDeps,
   scope: RequestScope,
-  name: string,
-  { allowsBareKeys = false }: ConsistencyOptions,
+  args: IndexRef & ScanFlags,
 ): Promise<IndexRead> {
   const { keyspace, resolved, session } = scope;
-  const index = await resolveIndex(deps, scope, name);
+  const index = await resolveIndex(deps, scope, args.index);
   const readOptions = { ...resolved, session };
   let reading: Promise<KnownCells | undefined> | undefined;
   const knownCells =
     resolved.level.floor === 'none'
       ? undefined
       : () => (reading ??= readSessionKeys(deps, keyspace, withBoundForSession(readOptions)));
-  return { keyspace, index, readOptions, knownCells, allowsBareKeys };
+  return { keyspace, index, readOptions, knownCells, flags: args };
 }
 
 async function readQuery(
   deps: FindDeps,
   read: IndexRead,
   query: IndexQuery,
-  options: ConsistencyOptions,
+  responseSize: ResponseSizeMeter | undefined,
 ): Promise<Page> {
   const { signer, coordinator } = deps;
-  const { keyspace, readOptions } = read;
+  const { keyspace, readOptions, flags } = read;
   const selection = select(read.index, query);
   const page = await readPage(deps, read, selection, query);
   const { bareKeys } = page;
-  options.onScanned?.(page.rows.length + (bareKeys?.length ?? 0));
-  const omitValues = shouldOmitValues(keyspace, options);
+  flags.onScanned?.(page.rows.length + (bareKeys?.length ?? 0));
+  const omitValues = shouldOmitValues(keyspace, flags);
   const reverse = query.last !== undefined;
   const edges: IndexEdge[] = [];
   const merging = entriesOf(coordinator.clock, keyspace, { page, reverse });
   for (const { entry, position } of merging instanceof Promise ? await merging : merging) {
     if (!stillMatches(selection, entry, query)) continue;
-    if (!omitValues) countEntries(options.responseSize, entry);
+    if (!omitValues) countEntries(responseSize, entry);
     edges.push(new IndexEdge(omitValues ? withoutValues(entry) : entry, position, signer));
   }
   const result = {
@@ -242,8 +242,8 @@ export async function listSkippedKeys(
   const { minimumReadLevel } = await deps.directory.require(caller.tenant, args.keyspace);
   const isStronger = minimumReadLevel === 'ALL' || minimumReadLevel === 'EACH_QUORUM';
   const options = { level: isStronger ? minimumReadLevel : 'QUORUM' } as const;
-  const scope = await deps.requests.start(caller, args.keyspace, { options, path: 'range' });
-  const read = await startIndexRead(deps, scope, args.index, options);
+  const scope = await deps.requests.start({ caller, options }, args.keyspace, { path: 'range' });
+  const read = await startIndexRead(deps, scope, args);
   const { keyspace, index } = read;
   const { rows, more, upTo } = await readPage(deps, read, selectSkipped(index, args.reason), args);
   const last = upTo ?? rows.at(-1)?.position;
@@ -275,7 +275,7 @@ async function resolveIndex(
 
 async function readPage(
   deps: FindDeps,
-  { keyspace, readOptions, knownCells, allowsBareKeys }: IndexRead,
+  { keyspace, readOptions, knownCells, flags }: IndexRead,
   selection: Selection,
   args: IndexQuery,
 ): Promise<IndexPage> {
@@ -304,7 +304,7 @@ async function readPage(
     index: selection.index,
     variant: `${from}\0${to}${placement}`,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
-    placeOf: allowsBareKeys && !reverse ? positionOf : undefined,
+    placeOf: flags.allowsBareKeys && !reverse ? positionOf : undefined,
     read,
   });
   if (!known) return page;

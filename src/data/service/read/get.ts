@@ -7,13 +7,13 @@ import { recentKey } from '../cache/cached-keys.ts';
 import type { CachedReader } from '../cache/cached-reader.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { withTimeLeft } from '../call.ts';
 import { toEntry } from '../entry.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import {
   resolveBoundedLevel,
   timeLeftMs,
   withLevel,
-  withTimeLeft,
   type TimeoutRules,
 } from '../request/request-plan.ts';
 import { afterUnlistedReads } from '../request/request-scope.ts';
@@ -26,8 +26,7 @@ import type {
   Entry,
   EntryResult,
   GetManyResult,
-  KeyRef,
-  KeysArguments,
+  RequestArguments,
 } from '../store.ts';
 import type { KeyInKeyspace } from './entry-read.ts';
 import { unlessLong } from '../../../base/runtime/pauses.ts';
@@ -43,14 +42,19 @@ interface GetDeps {
 
 export async function get(
   { cachedReader, requests, sessions }: GetDeps,
-  { caller, options }: Call,
-  { keyspace: name, key }: KeyRef,
+  call: Call,
+  { keyspace: name, key, omitValues, isUnlisted, finishesIntents }: RequestArguments<'get'>,
 ): Promise<EntryResult> {
-  const scope = await requests.start(caller, name, { options, path: 'read', mayBeStale: true });
+  const scope = await requests.start(call, name, {
+    path: 'read',
+    mayBeStale: true,
+    isUnlisted,
+    finishesIntents,
+  });
   checkKey(key);
   const { keyspace, resolved, session } = scope;
   const { entry, receipt } = await cachedReader.read({ keyspace, key }, { ...resolved, session });
-  if (!options.omitValues) countEntries(options.responseSize, entry);
+  if (!omitValues) countEntries(call.responseSize, entry);
   const after = sessions.afterRead(session, entry, { ...resolved, receipt });
   const next = requests.fitSession(scope, after, entry);
   return requests.finish(scope, next instanceof Promise ? await next : next, {
@@ -61,20 +65,27 @@ export async function get(
 
 export async function getMany(
   { cluster, cachedReader, requests, sessions }: GetDeps,
-  { caller, options }: Call,
-  { keyspace: name, keys }: KeysArguments,
+  call: Call,
+  args: RequestArguments<'getMany'>,
 ): Promise<GetManyResult> {
+  const { keys, omitValues, isUnlisted, prefersUnlisted, isLookup, finishesIntents } = args;
   checkCount(keys.length, 'keys');
-  const scope = await requests.start(caller, name, {
-    options,
+  const scope = await requests.start(call, args.keyspace, {
     path: 'read',
     mayBeStale: true,
     keys,
+    isUnlisted,
+    prefersUnlisted,
+    isLookup,
+    finishesIntents,
   });
   for (const key of keys) checkKey(key, 'keys');
   const { keyspace, resolved, session } = scope;
   const readOptions = { ...resolved, session };
-  const results = await cachedReader.readMany({ keyspace, keys }, { ...options, readOptions });
+  const results = await cachedReader.readMany(
+    { keyspace, keys },
+    { readOptions, omitValues, responseSize: call.responseSize },
+  );
   const reads = [...results.values()];
   // Keys that were read in one batch share a receipt.
   const receipts = [...new Set(reads.map((read) => read.receipt))];
@@ -103,7 +114,7 @@ export interface RecentEntry {
   readonly currentAtMs: number;
 }
 
-/** Returns what a `get` with a staleness bound and no session would take from memory, without waiting for anything. */
+/** Returns what a lookup with a staleness bound and no session would take from memory, without waiting for anything. */
 export function recentEntry(
   deps: { readonly coordinator: Pick<Deps, 'clock' | 'region'>; readonly cache: ReadCache },
   { keyspace, key }: KeyInKeyspace,
@@ -111,8 +122,9 @@ export function recentEntry(
 ): RecentEntry | undefined {
   const { clock, region } = deps.coordinator;
   const startMs = clock.monotonicMs();
-  const context = { path: 'read', times: { startMs, deadlineMs: startMs }, region } as const;
-  const { bound, plan } = resolveBoundedLevel(keyspace, options, context);
+  const times = { startMs, deadlineMs: startMs };
+  const context = { path: 'read', times, region, isLookup: true } as const;
+  const { bound, plan } = resolveBoundedLevel(keyspace, { options }, context);
   if (!bound) return undefined;
   const reuse = { validates: false, maxAgeMs: bound.maxAgeMs };
   const found = recentKey(deps.cache, key, { keyspace, plan: freshPlan(plan, bound), reuse });
@@ -132,31 +144,33 @@ const minRetryTimeoutMs = 20;
  */
 export async function getEach(
   deps: GetDeps,
-  { caller, options }: Call,
-  args: KeysArguments,
+  call: Call,
+  args: RequestArguments<'getEach'>,
 ): Promise<readonly (EntryResult | Error)[]> {
   const { clock } = deps.coordinator;
-  const timeoutMs = timeLeftMs(options.timeoutMs ?? deps.timeouts.requestMs, options.waitedMs);
+  const { keyspace, keys, omitValues, isUnlisted } = args;
+  const timeoutMs = timeLeftMs(call.options.timeoutMs ?? deps.timeouts.requestMs, call.waitedMs);
   const startMs = clock.monotonicMs();
-  const batchOptions = withTimeLeft(options, Math.floor(timeoutMs / 2));
+  const firstAttempt = withTimeLeft(call, Math.floor(timeoutMs / 2));
   const batched =
     timeoutMs < minRetryTimeoutMs
       ? undefined
-      : await getBatch(deps, { caller, options: batchOptions }, args).catch(() => undefined);
-  if (batched) return batched.map((result) => countResponseBytes(result, options));
+      : await getBatch(deps, firstAttempt, args).catch(() => undefined);
+  if (batched)
+    return omitValues ? batched : batched.map((result) => countResponseBytes(result, call));
   const remainingMs = Math.floor(timeoutMs - (clock.monotonicMs() - startMs));
-  const retryOptions = timeoutMs < minRetryTimeoutMs ? options : withTimeLeft(options, remainingMs);
-  const retry = { caller, options: retryOptions };
-  const { keyspace, keys } = args;
-  return Promise.all(keys.map((key) => get(deps, retry, { keyspace, key }).catch(toError)));
+  const retry = timeoutMs < minRetryTimeoutMs ? call : withTimeLeft(call, remainingMs);
+  return Promise.all(
+    keys.map((key) => get(deps, retry, { keyspace, key, omitValues, isUnlisted }).catch(toError)),
+  );
 }
 
 async function getBatch(
   { requests, cachedReader, sessions }: GetDeps,
-  { caller, options }: Call,
-  { keyspace: name, keys }: KeysArguments,
+  call: Call,
+  { keyspace: name, keys, isUnlisted }: RequestArguments<'getEach'>,
 ): Promise<readonly EntryResult[]> {
-  const scope = await requests.start(caller, name, { options, path: 'read', mayBeStale: true });
+  const scope = await requests.start(call, name, { path: 'read', mayBeStale: true, isUnlisted });
   for (const key of keys) checkKey(key);
   const { keyspace, resolved, session } = scope;
   const readOptions = { ...resolved, session };
@@ -173,9 +187,9 @@ async function getBatch(
   });
 }
 
-function countResponseBytes(found: EntryResult, options: ConsistencyOptions): EntryResult | Error {
+function countResponseBytes(found: EntryResult, { responseSize }: Call): EntryResult | Error {
   try {
-    if (!options.omitValues) countEntries(options.responseSize, found.entry);
+    countEntries(responseSize, found.entry);
     return found;
   } catch (error) {
     return toError(error);

@@ -1,7 +1,7 @@
 import { shouldOmitValues } from '../entry.ts';
 import { countEntries } from '../records/shown-size.ts';
 import { withLevel } from '../request/request-plan.ts';
-import type { Call, RangeArguments, RangeResult } from '../store.ts';
+import type { Call, RangeResult, RequestArguments } from '../store.ts';
 import type { FindDeps } from './find.ts';
 import { readRange } from './range-page.ts';
 
@@ -9,25 +9,25 @@ export type RangeDeps = Omit<FindDeps, 'directory' | 'onIndexBuilding'>;
 
 export async function range(
   deps: RangeDeps,
-  { caller, options }: Call,
-  args: RangeArguments,
+  call: Call,
+  args: RequestArguments<'range'>,
 ): Promise<RangeResult> {
   const { coordinator, cluster, signer, cache, reader, requests } = deps;
-  const scope = await requests.start(caller, args.keyspace, {
-    options,
+  const scope = await requests.start(call, args.keyspace, {
     path: 'range',
     mayBeStale: true,
+    finishesIntents: args.finishesIntents,
   });
   const { keyspace, resolved } = scope;
   const readOptions = { ...resolved, session: scope.session };
-  const omitValues = shouldOmitValues(keyspace, options);
+  const omitValues = shouldOmitValues(keyspace, args);
   const { session, ...page } = await readRange(
     { deps: coordinator, cluster, signer, cache, reader },
     keyspace,
-    { args, readOptions, omitValues, allowsBareKeys: options.allowsBareKeys },
+    { args, readOptions, omitValues, allowsBareKeys: args.allowsBareKeys },
   );
-  options.onScanned?.(page.edges.length + (page.bareKeys?.length ?? 0));
-  if (!omitValues) for (const { entry } of page.edges) countEntries(options.responseSize, entry);
+  args.onScanned?.(page.edges.length + (page.bareKeys?.length ?? 0));
+  if (!omitValues) for (const { entry } of page.edges) countEntries(call.responseSize, entry);
   return requests.finish(scope, await requests.fitSession(scope, session), {
     ...page,
     receipt: withLevel(keyspace, resolved, page.receipt),

@@ -17,6 +17,7 @@ import type { Reuse } from '../cache/cache-lookup.ts';
 import { readKeys } from '../cache/cached-keys.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import type { ValueFlags } from '../request-flags.ts';
 import { shouldOmitValues, toEntryInTurn, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
@@ -30,7 +31,7 @@ import { SessionCoverage } from './session-coverage.ts';
 import { withSessionErrors } from './session-errors.ts';
 import { recordComparison } from './stale-reads.ts';
 import { StalenessTracker } from './staleness.ts';
-import type { ConsistencyOptions, Entry } from '../store.ts';
+import type { Entry, ResponseSizeMeter } from '../store.ts';
 import type { Intents } from '../transactions/intents.ts';
 import { needsResolving } from '../transactions/resolve-intent.ts';
 import { isGlobal } from '../write/write-quorums.ts';
@@ -56,9 +57,10 @@ interface InitialRead {
   readonly result: ReadResult | undefined;
 }
 
-export type ReadManyOptions = Pick<ConsistencyOptions, 'responseSize' | 'omitValues'> & {
+export interface ReadManyOptions extends ValueFlags {
   readonly readOptions: ReadOptions;
-};
+  readonly responseSize?: ResponseSizeMeter | undefined;
+}
 
 interface ReaderDeps {
   readonly coordinator: Deps;

@@ -25,14 +25,8 @@ import {
 import type { SessionManager } from '../sessions/session-manager.ts';
 import { fitsInToken } from '../sessions/session-size.ts';
 import { markPartial, withStamp, type Session } from '../sessions/session.ts';
-import type {
-  Caller,
-  ClientReceipt,
-  ConsistencyOptions,
-  Entry,
-  KeyRef,
-  WriteOptions,
-} from '../store.ts';
+import type { FeedFlags, KeyReadFlags, LookupFlags, WriteFlags } from '../request-flags.ts';
+import type { Call, Caller, ClientReceipt, Entry, KeyRef, WriteOptions } from '../store.ts';
 
 export interface RequestLifecycleDeps {
   readonly coordinator: Deps;
@@ -41,8 +35,8 @@ export interface RequestLifecycleDeps {
   readonly sessions: SessionManager;
 }
 
-interface RequestStart {
-  readonly options: ConsistencyOptions;
+interface RequestStart
+  extends Omit<KeyReadFlags, 'omitValues'>, LookupFlags, FeedFlags, WriteFlags {
   readonly path: RequestPath;
   /** The keys to reserve token space for. A single read passes none. */
   readonly keys?: readonly string[];
@@ -70,16 +64,14 @@ export class RequestLifecycle {
     this.#sessions = deps.sessions;
   }
 
-  async start(
-    caller: Caller,
-    name: string,
-    { options, path, keys = [], times: running, mayBeStale }: RequestStart,
-  ): Promise<RequestScope> {
+  async start(call: Call, name: string, start: RequestStart): Promise<RequestScope> {
+    const { caller, options } = call;
+    const { path, keys = [], isLookup, finishesIntents } = start;
     const { directory, timeouts, coordinator } = this.#deps;
-    if (options.isAbandoned?.()) throw abandonedError();
+    if (call.isAbandoned?.()) throw abandonedError();
     // Start the timeout first, so that it includes the directory lookup.
     const itemCount = path === 'write' && keys.length > 1 ? keys.length : 0;
-    const times = running ?? requestTimes(options, coordinator.clock, timeouts, itemCount);
+    const times = start.times ?? requestTimes(call, coordinator.clock, timeouts, itemCount);
     // After a suspend or a clock step, wait until the clock has been resynchronized with the replicas.
     const resync = coordinator.clock.resync?.();
     if (resync) await awaitClock(coordinator, resync, times.deadlineMs);
@@ -87,23 +79,21 @@ export class RequestLifecycle {
     const keyspace = fresh ?? (await directory.require(caller.tenant, name, times.deadlineMs));
     if (!fresh && path === 'write' && mayHaveModel(keyspace))
       await directory.checkWritable(keyspace, times.deadlineMs);
-    const { region } = coordinator;
+    const context = { path, times, region: coordinator.region, isLookup, finishesIntents };
     const requested = {
       keyspace,
-      resolved: (mayBeStale ? resolveBoundedLevel : resolveLevel)(keyspace, options, {
-        path,
-        times,
-        region,
-      }),
+      resolved: start.mayBeStale
+        ? resolveBoundedLevel(keyspace, call, context)
+        : resolveLevel(keyspace, options, context),
     };
     const request = {
       path,
       keys,
       session: this.#sessions.verify(caller.tenant, options.session),
       carriesSession: options.session !== undefined,
-      startsSession: options.startsSession,
-      isUnlisted: options.isUnlisted,
-      prefersUnlisted: options.prefersUnlisted,
+      startsSession: start.startsSession,
+      isUnlisted: start.isUnlisted,
+      prefersUnlisted: start.prefersUnlisted,
     };
     const opened = this.#openSession(caller, requested, request);
     const { session, tracking } = opened instanceof Promise ? await opened : opened;
@@ -151,13 +141,10 @@ export class RequestLifecycle {
     return { session: await sessions.fitToken(tenant, session, options), tracking };
   }
 
-  startWrite(
-    caller: Caller,
-    args: KeyRef & WriteOptions,
-    options: ConsistencyOptions,
-  ): Promise<RequestScope> {
+  startWrite(call: Call, args: KeyRef & WriteOptions & WriteFlags): Promise<RequestScope> {
     checkWriteOptions(args);
-    return this.start(caller, args.keyspace, { options, path: 'write', keys: [args.key] });
+    const { keyspace, key, startsSession } = args;
+    return this.start(call, keyspace, { path: 'write', keys: [key], startsSession });
   }
 
   /**

@@ -16,7 +16,14 @@ import {
 } from '../../metadata/levels.ts';
 import { copiesForEachRegion, isOverlapping, localQuorumSize } from './overlap.ts';
 import { policies } from '../../metadata/policies.ts';
-import type { ConsistencyOptions, ClientReceipt, ReadHorizon } from '../store.ts';
+import type { FeedFlags, LookupFlags } from '../request-flags.ts';
+import type {
+  Call,
+  ClientReceipt,
+  ConsistencyOptions,
+  OperationScope,
+  ReadHorizon,
+} from '../store.ts';
 
 export type Side = 'read' | 'write';
 
@@ -33,9 +40,9 @@ export interface ResolvedLevel {
   readonly bound?: Bound | undefined;
   /** Set for a read that may be validated. */
   readonly reuse?: Reuse | undefined;
-  /** See `ConsistencyOptions.horizon`. */
+  /** See `OperationScope.horizon`. */
   readonly horizon?: ReadHorizon | undefined;
-  /** See `ConsistencyOptions.finishesIntents`. */
+  /** See `FeedFlags`. */
   readonly finishesIntents?: true;
   /** The quorum that holds the request's keys afterward, if its session token does not list them. */
   readonly unlistedQuorum?: UnlistedQuorum | undefined;
@@ -65,11 +72,6 @@ export function timeLeftMs(timeoutMs: number, waitedMs = 0): number {
   return Math.max(timeoutMs - waitedMs, Math.min(timeoutMs, minRemainingMs));
 }
 
-/** Returns the options for one step of a request. `leftMs` already accounts for the request's wait. */
-export function withTimeLeft(options: ConsistencyOptions, leftMs: number): ConsistencyOptions {
-  return { ...options, timeoutMs: Math.max(1, leftMs), waitedMs: 0 };
-}
-
 export function abandonedError(): StoreError {
   return new StoreError('BAD_USER_INPUT', 'The client canceled the request.');
 }
@@ -79,7 +81,7 @@ export function abandonedError(): StoreError {
  * `timeoutMs` is out of range.
  */
 export function requestTimes(
-  { timeoutMs, waitedMs }: ConsistencyOptions,
+  { options: { timeoutMs }, waitedMs }: Pick<Call, 'options' | 'waitedMs'>,
   clock: Clock,
   rules: TimeoutRules,
   items = 0,
@@ -108,30 +110,31 @@ export function resolveLevel(
 /** Like `resolveLevel`, for the reads that may use the cache. */
 export function resolveBoundedLevel(
   keyspace: Keyspace,
-  options: ConsistencyOptions,
-  context: LevelContext,
+  call: Omit<Call, 'caller'>,
+  context: LevelContext & FeedFlags & LookupFlags,
 ): ResolvedLevel {
-  const requested = requestedBound(keyspace, options);
+  const { options, horizon } = call;
+  const { region, finishesIntents, isLookup } = context;
+  const requested = requestedBound(keyspace, call, isLookup);
   const named = requested ? { ...options, level: requested.level } : options;
-  const { side, name, level, plan, finishesIntents } = resolvePlan(keyspace, named, context);
-  const { horizon } = options;
-  const { region } = context;
-  const resolved = { side, name, level, plan, region, horizon, reuse: reuseOf(level, options) };
+  const { side, name, level, plan } = resolvePlan(keyspace, named, context);
+  const reuse = finishesIntents ? undefined : reuseOf(level, call);
+  const resolved = { side, name, level, plan, region, horizon, reuse };
   if (!requested) return finishesIntents ? { ...resolved, finishesIntents } : resolved;
-  const ms = options.refusesStale ? 0 : requested.ms;
+  const ms = call.refusesStale ? 0 : requested.ms;
   const bound = {
     ms: requested.ms,
     fillPlan: resolvePlan(keyspace, { level: requested.fillLevel }, context).plan,
-    maxAgeMs: ms > 0 || options.isLookup ? ms : undefined,
+    maxAgeMs: ms > 0 || isLookup ? ms : undefined,
     needsReplica: level.floor !== 'none' && options.session !== undefined,
   };
   return { ...resolved, bound };
 }
 
-function reuseOf({ route, floor }: Level, options: ConsistencyOptions): Reuse | undefined {
-  if (route === 'consensus' || options.bypassesCache || options.finishesIntents) return undefined;
+function reuseOf({ route, floor }: Level, scope: OperationScope): Reuse | undefined {
+  if (route === 'consensus' || scope.bypassesCache) return undefined;
   // A token omits the versions that all replicas hold, and they may have arrived after the query's first poll.
-  return { validates: true, horizon: floor === 'none' ? options.horizon : undefined };
+  return { validates: true, horizon: floor === 'none' ? scope.horizon : undefined };
 }
 
 interface LevelContext {
@@ -163,7 +166,6 @@ function resolvePlan(
   const need = localNeed ?? needOf(level, side, keyspace.replicationFactor);
   const { startMs, deadlineMs } = times;
   const plan = withScope({ startMs, deadlineMs, need, writeBack: level.writeBack }, level);
-  if (options.finishesIntents) return { side, name, level, plan, finishesIntents: true };
   return { side, name, level, plan };
 }
 

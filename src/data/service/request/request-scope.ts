@@ -22,6 +22,7 @@ import {
   withStamp,
   type Session,
 } from '../sessions/session.ts';
+import type { KeyReadFlags, WriteFlags } from '../request-flags.ts';
 import type { Caller, Entry, BatchItemResult } from '../store.ts';
 
 /** The state of a request once its keyspace, level and session are resolved. */
@@ -36,17 +37,11 @@ export interface RequestScope {
   readonly isUnlistedOnQuorum: boolean;
 }
 
-export interface TrackedRequest {
+export interface TrackedRequest extends WriteFlags, Omit<KeyReadFlags, 'omitValues'> {
   readonly path: RequestPath;
   readonly keys: readonly string[];
   readonly session: Session;
   readonly carriesSession: boolean;
-  /** See `ConsistencyOptions.startsSession`. */
-  readonly startsSession?: boolean | undefined;
-  /** See `ConsistencyOptions.isUnlisted`. */
-  readonly isUnlisted?: boolean | undefined;
-  /** See `ConsistencyOptions.prefersUnlisted`. */
-  readonly prefersUnlisted?: boolean | undefined;
   /** True if the token has no room for the keys, however few they are. */
   readonly isTokenFull?: boolean;
 }

@@ -11,6 +11,7 @@ import type {
   Call,
   Entry,
   KeyRef,
+  RequestArguments,
   ResponseSizeMeter,
   SnapshotArguments,
   SnapshotResult,
@@ -48,16 +49,19 @@ const maxPasses = 3;
 
 export async function snapshot(
   deps: SnapshotDeps,
-  { caller, options }: Call,
-  args: SnapshotArguments,
+  call: Call,
+  args: RequestArguments<'snapshot'>,
 ): Promise<SnapshotResult> {
   checkKeyCount(args.keys.length, 'keys');
   if (args.keys.length === 0) throw badInput('Argument "keys" must not be empty.', 'keys');
   const keys = [...new Map(args.keys.map((ref) => [nameOf(ref, 'keys'), ref])).values()];
-  const started = await startTransactionScope(deps, caller, { keys, options, path: 'read' });
-  const scope = { ...started, meterPass: passMeters(options) };
+  const started = await startTransactionScope(deps, call, { keys, path: 'read' });
+  const scope = {
+    ...started,
+    meterPass: passMeters(args.omitValues ? undefined : call.responseSize),
+  };
   const { pass, nowMs, ticket } =
-    (await readAndHold(deps, scope, { ...args, keys, isAbandoned: options.isAbandoned })) ??
+    (await readAndHold(deps, scope, { ...args, keys, isAbandoned: call.isAbandoned })) ??
     (await withHold(deps, { scope, keys, ticket: args.ticket }, (held) =>
       readAtOneMoment(held, scope, keys),
     ));
@@ -83,8 +87,8 @@ export async function snapshot(
 }
 
 /** Counts values as they arrive. The passes and the result have the same keys, so only the largest of them counts. */
-function passMeters({ responseSize, omitValues }: Call['options']): SnapshotScope['meterPass'] {
-  if (!responseSize || omitValues) return () => undefined;
+function passMeters(responseSize: ResponseSizeMeter | undefined): SnapshotScope['meterPass'] {
+  if (!responseSize) return () => undefined;
   let [paid, hiddenPaid] = [0, 0];
   return () => {
     let [total, hiddenTotal] = [0, 0];
@@ -105,7 +109,7 @@ function passMeters({ responseSize, omitValues }: Call['options']): SnapshotScop
 async function readAndHold(
   deps: SnapshotDeps,
   scope: SnapshotScope,
-  request: SnapshotArguments & Pick<Call['options'], 'isAbandoned'>,
+  request: SnapshotArguments & Pick<Call, 'isAbandoned'>,
 ): Promise<Moment | undefined> {
   const { keys, hold = [], ticket, isAbandoned, stepAside } = request;
   const names = new Set(hold.map((ref) => nameOf(ref, 'keys')));

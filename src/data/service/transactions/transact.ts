@@ -4,7 +4,7 @@ import { StoreError } from '../../../base/errors.ts';
 import { mapInSlices } from '../../../base/runtime/time-slices.ts';
 import { inTurn } from '../records/validation-turns.ts';
 import { withLevel } from '../request/request-plan.ts';
-import type { Entry, Store, TransactResult } from '../store.ts';
+import type { Call, Entry, RequestArguments, TransactResult } from '../store.ts';
 import { withClaims } from '../unique/unique-writes.ts';
 import { afterCascades } from '../write/cascade-writes.ts';
 import { writeVersion } from '../write/writer.ts';
@@ -21,10 +21,11 @@ import { toEntry } from '../entry.ts';
 
 export async function transact(
   deps: TransactDeps,
-  [caller, args, options]: Parameters<Store['transact']>,
+  call: Call,
+  args: RequestArguments<'transact'>,
 ): Promise<TransactResult> {
   const keys = transactionKeys(args);
-  const scope = await startTransactionScope(deps, caller, { keys, options, path: 'write' });
+  const scope = await startTransactionScope(deps, call, { keys, path: 'write' });
   const { idempotencyKey, ticket } = args;
   const [first, second] = keys;
   const result = await withHold(deps, { scope, keys, ticket }, (held) =>

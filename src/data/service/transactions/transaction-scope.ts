@@ -9,7 +9,7 @@ import {
   type TimeoutRules,
 } from '../request/request-plan.ts';
 import type { RequestScope } from '../request/request-scope.ts';
-import type { Caller, ConsistencyOptions, KeyRef } from '../store.ts';
+import type { Call, KeyRef } from '../store.ts';
 import { ordinaryWritesError } from './transaction-errors.ts';
 
 export interface TransactionScopeDeps {
@@ -28,11 +28,11 @@ export interface TransactionScope extends RequestScope {
 /** Starts a request at LINEARIZABLE. Throws BAD_USER_INPUT for a keyspace that allows ordinary writes. */
 export async function startTransactionScope(
   deps: TransactionScopeDeps,
-  caller: Caller,
-  request: { keys: readonly KeyRef[]; options: ConsistencyOptions; path: 'read' | 'write' },
+  call: Call,
+  { keys, path }: { keys: readonly KeyRef[]; path: 'read' | 'write' },
 ): Promise<TransactionScope> {
-  const { keys, path } = request;
-  const times = requestTimes(request.options, deps.coordinator.clock, deps.timeouts, keys.length);
+  const { caller } = call;
+  const times = requestTimes(call, deps.coordinator.clock, deps.timeouts, keys.length);
   const action = path === 'write' ? 'run a transaction' : 'take a snapshot';
   const names = [...new Set(keys.map(({ keyspace }) => keyspace))];
   const keyspaces = await Promise.all(
@@ -40,9 +40,10 @@ export async function startTransactionScope(
   );
   // Token space is reserved as if every key had the longest keyspace name.
   const longest = keyspaces.reduce((a, b) => (b.storageName.length > a.storageName.length ? b : a));
-  const options = { level: 'LINEARIZABLE', session: request.options.session } as const;
-  const started = await deps.requests.start(caller, longest.name, {
-    ...{ options, path, times },
+  const options = { level: 'LINEARIZABLE', session: call.options.session } as const;
+  const started = await deps.requests.start({ caller, options }, longest.name, {
+    path,
+    times,
     keys: keys.map(({ key }) => key),
   });
   const scopeOf = (keyspace: Keyspace): RequestScope => ({

@@ -6,24 +6,30 @@ import { checkCount, checkPage, maxBatchSize } from '../request/validation.ts';
 import { keyspaceNotFound } from '../../metadata/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../metadata/levels.ts';
-import { requestTimes, withTimeLeft, type TimeoutRules } from '../request/request-plan.ts';
+import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
+import { withOptions, withTimeLeft } from '../call.ts';
+import type { Handler } from '../store-layer.ts';
 import type {
+  BatchItemResult,
   Call,
-  Caller,
   ConsistencyOptions,
   DeleteManyResult,
   DeleteRangeArguments,
   DeleteRangeResult,
   Entry,
-  BatchItemResult,
   KeysArguments,
   RangeResult,
+  Request,
   Store,
 } from '../store.ts';
 import { isDecidedByOverlap, localOverlap } from './local-overlap.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 
-export type DeletionStore = Pick<Store, 'keyspace' | 'getMany' | 'range' | 'putMany' | 'contextOf'>;
+export interface DeletionStore extends Pick<Store, 'keyspace' | 'contextOf'> {
+  readonly read: Handler<Request<'getMany'>>;
+  readonly scan: Handler<Request<'range'>>;
+  readonly write: Handler<Request<'putMany'>>;
+}
 
 interface TimingDeps {
   readonly coordinator: { readonly clock: Clock };
@@ -45,31 +51,26 @@ const timeBudgetFraction = 0.5;
 export async function deleteMany(
   store: DeletionStore,
   timing: TimingDeps,
-  { caller, options: consistency }: Call,
+  call: Call,
   args: KeysArguments,
 ): Promise<DeleteManyResult> {
   checkCount(args.keys.length, 'keys');
-  const { keyspace, options } = await startRequest(store, timing, {
-    caller,
-    name: args.keyspace,
-    consistency,
-  });
+  const { keyspace, nextCall } = await startRequest(store, timing, call, args.keyspace);
   const keys = [...new Set(args.keys)];
-  const level = readLevelFor(keyspace, consistency);
+  const level = readLevelFor(keyspace, call.options);
   const read = (overrides?: ConsistencyOptions) =>
-    store.getMany(
-      caller,
-      { keyspace: args.keyspace, keys },
-      { ...options(), ...level, ...overrides },
-    );
+    store.read(nextCall({ ...level, ...overrides }), {
+      kind: 'getMany',
+      keyspace: args.keyspace,
+      keys,
+    });
   const replicas =
     level.level === 'QUORUM' && timing.cluster ? localOverlap(keyspace, timing.cluster) : undefined;
   const nearby = replicas === undefined ? undefined : await read({ level: undefined, replicas });
   const found = nearby?.entries.every(isDecidedByOverlap) ? nearby : await read();
-  return deleteEntries(store, timing, caller, {
+  return deleteEntries(store, timing, nextCall({ session: found.session }), {
     keyspace: args.keyspace,
     entries: found.entries.filter(({ live }) => live.length > 0),
-    consistency: { ...options(), session: found.session },
   });
 }
 
@@ -83,32 +84,32 @@ export async function deleteMany(
 export async function deleteRange(
   store: DeletionStore,
   timing: TimingDeps,
-  { caller, options: consistency }: Call,
+  call: Call,
   args: DeleteRangeArguments,
 ): Promise<DeleteRangeResult> {
   const { first = 500, ...bounds } = args;
   checkPage(first, undefined);
-  const { keyspace, options, totalMs, elapsedMs } = await startRequest(store, timing, {
-    caller,
-    name: args.keyspace,
-    consistency,
-  });
-  const level = readLevelFor(keyspace, consistency, 'range');
+  const { keyspace, nextCall, totalMs, elapsedMs } = await startRequest(
+    store,
+    timing,
+    call,
+    args.keyspace,
+  );
+  const level = readLevelFor(keyspace, call.options, 'range');
   let after = args.after;
-  let session = consistency.session;
+  let { session } = call.options;
   let deleted = 0;
   for (let batchSize = initialBatchSize; ;) {
     const batchStartMs = elapsedMs();
     const page = { ...bounds, after, first: Math.min(batchSize, first - deleted) };
     const found = await store
-      .range(caller, page, { ...options(), ...level, session })
+      .scan(nextCall({ ...level, session }), { ...page, kind: 'range' })
       .catch(ignoreAfterProgress(deleted));
     const batch =
       found &&
-      (await deleteEntries(store, timing, caller, {
+      (await deleteEntries(store, timing, nextCall({ session: found.session }), {
         keyspace: args.keyspace,
         entries: found.edges.map(({ entry }) => entry),
-        consistency: { ...options(), session: found.session },
       }).catch(ignoreAfterProgress(deleted)));
     if (!batch)
       return { deleted, failed: [], session: session ?? '', hasNextPage: true, endCursor: after };
@@ -149,21 +150,21 @@ function resumeCursor(
 async function deleteEntries(
   store: DeletionStore,
   { coordinator }: TimingDeps,
-  caller: Caller,
-  args: { keyspace: string; entries: readonly Entry[]; consistency: ConsistencyOptions },
+  call: Call,
+  args: { keyspace: string; entries: readonly Entry[] },
 ): Promise<DeleteManyResult> {
-  const { keyspace, entries, consistency } = args;
+  const { keyspace, entries } = args;
   const signing = mapWithPauses(coordinator.clock, entries, (entry) => {
     // `overwrite` bypasses `strictContext`, because the caller passed no context to check.
     return {
       key: entry.key,
       value: null,
-      context: store.contextOf(entry, caller),
+      context: store.contextOf(entry, call.caller),
       overwrite: true,
     };
   });
   const items = signing instanceof Promise ? await signing : signing;
-  const { results, session } = await store.putMany(caller, { keyspace, items }, consistency);
+  const { results, session } = await store.write(call, { kind: 'putMany', keyspace, items });
   const failed = results.filter((item) => 'error' in item);
   return { deleted: results.length - failed.length, failed, session };
 }
@@ -172,21 +173,19 @@ async function deleteEntries(
 async function startRequest(
   store: DeletionStore,
   { coordinator: { clock }, timeouts }: TimingDeps,
-  { caller, name, consistency }: { caller: Caller; name: string; consistency: ConsistencyOptions },
+  call: Call,
+  name: string,
 ) {
-  const { startMs, deadlineMs } = requestTimes(consistency, clock, timeouts);
-  const keyspace = await store.keyspace(caller, name);
+  const { startMs, deadlineMs } = requestTimes(call, clock, timeouts);
+  const keyspace = await store.keyspace(call.caller, name);
   if (!keyspace) throw keyspaceNotFound(name);
   // The values read here are not part of the response.
-  const baseOptions: ConsistencyOptions = {
-    ...consistency,
-    responseSize: undefined,
-    bypassesCache: true,
-  };
+  const base: Call = { ...call, responseSize: undefined, bypassesCache: true };
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
   return {
     keyspace,
-    options: () => withTimeLeft(baseOptions, Math.ceil(deadlineMs - clock.monotonicMs())),
+    nextCall: (changes: ConsistencyOptions) =>
+      withTimeLeft(withOptions(base, changes), Math.ceil(deadlineMs - clock.monotonicMs())),
     totalMs: deadlineMs - startMs,
     elapsedMs,
   };

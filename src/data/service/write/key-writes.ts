@@ -10,6 +10,7 @@ import { failedItem, type RequestScope } from '../request/request-scope.ts';
 import { checkCount, checkEdits, checkValue, checkWriteOptions } from '../request/validation.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
+import { withOptions } from '../call.ts';
 import type {
   BatchItemResult,
   Call,
@@ -18,6 +19,7 @@ import type {
   PutManyArguments,
   PutManyResult,
   Request,
+  RequestArguments,
   StoreWriteResult,
 } from '../store.ts';
 import type { WriterDeps } from './by-consensus.ts';
@@ -37,10 +39,10 @@ type Write = Request<'put' | 'update' | 'delete'>;
 
 export async function writeOne(
   deps: KeyWriteDeps,
-  { caller, options }: Call,
+  call: Call,
   write: Write,
 ): Promise<StoreWriteResult> {
-  const scope = await deps.requests.startWrite(caller, write, options);
+  const scope = await deps.requests.startWrite(call, write);
   const { result, addTo } = await inTurn(deps.coordinator.clock, scope.keyspace, () =>
     apply(deps, scope, write),
   );
@@ -50,14 +52,14 @@ export async function writeOne(
 /** The items run concurrently and fail alone, except as `writeParentsFirst` describes. */
 export async function writeMany(
   deps: KeyWriteDeps,
-  { caller, options }: Call,
-  { keyspace, items }: PutManyArguments,
+  call: Call,
+  { keyspace, items, startsSession }: RequestArguments<'putMany'>,
 ): Promise<PutManyResult> {
   const { requests } = deps;
   checkCount(items.length, 'items');
   for (const item of items) checkWriteOptions(item);
   const keys = items.map(({ key }) => key);
-  const scope = await requests.start(caller, keyspace, { options, path: 'write', keys });
+  const scope = await requests.start(call, keyspace, { path: 'write', keys, startsSession });
   let { session } = scope;
   const run = async (item: PutManyArguments['items'][number]): Promise<BatchItemResult> => {
     const { key, value } = item;
@@ -119,12 +121,12 @@ async function apply(
 
 export async function writeIfExpected(
   deps: KeyWriteDeps,
-  { caller, options }: Call,
+  call: Call,
   args: CompareAndSetArguments,
 ): Promise<CompareAndSetResult> {
   const { requests, sessions } = deps;
-  const linearizable = { ...options, level: 'LINEARIZABLE', replicas: undefined } as const;
-  const scope = await requests.startWrite(caller, args, linearizable);
+  const linearizable = withOptions(call, { level: 'LINEARIZABLE', replicas: undefined });
+  const scope = await requests.startWrite(linearizable, args);
   const { keyspace, resolved, session } = scope;
   const value = args.value === undefined ? null : checkValue(keyspace, args.value);
   const request = { args, value, fingerprintExtras: [args.expect] };
@@ -133,7 +135,7 @@ export async function writeIfExpected(
   const expect = verifyExpectation(deps.signer, keyspace, args);
   const { keepChildren } = args;
   const writing = writeVersion(deps.coordinator, { ...prepared, expect, keepChildren });
-  const written = await deps.cache.invalidateAfter(writing, caller, [args]);
+  const written = await deps.cache.invalidateAfter(writing, call.caller, [args]);
   const { cell, receipt, applied = true } = written;
   deps.confirmer.confirmIfDue(prepared.key, cell);
   const merging = deps.reader.entry({ keyspace, key: args.key }, cell);

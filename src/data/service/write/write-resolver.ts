@@ -37,7 +37,8 @@ import {
   requestTimes,
   type TimeoutRules,
 } from '../request/request-plan.ts';
-import type { Caller, ClientReceipt, WriteRef } from '../store.ts';
+import { withOptions } from '../call.ts';
+import type { Call, ClientReceipt, WriteRef } from '../store.ts';
 import { mayNeedAgreement } from '../indexes/index-lookup.ts';
 import type { Intents } from '../transactions/intents.ts';
 import { resolveTransaction } from '../transactions/resolve-transaction.ts';
@@ -70,26 +71,21 @@ export class WriteResolver {
   }
 
   /** Determines whether a write took effect. If this throws, the outcome is still UNKNOWN. */
-  async resolve(
-    caller: Caller,
-    args: WriteRef,
-    options: { timeoutMs?: number | undefined },
-  ): Promise<Resolution> {
+  async resolve(call: Call, args: WriteRef): Promise<Resolution> {
     const name = this.#parseWriteId(args.writeId);
     try {
-      return await this.#resolve(caller, { ...args, name }, options);
+      return await this.#resolve(call, { ...args, name });
     } catch (error) {
       throw withUnknownOutcome(error, args.writeId);
     }
   }
 
   async #resolve(
-    caller: Caller,
+    call: Call,
     args: WriteRef & { name: WriteName & UncertainWrite },
-    options: { timeoutMs?: number | undefined },
   ): Promise<Resolution> {
     const { coordinator, cluster } = this.#deps;
-    const { keyspace, resolved } = await this.#start(caller, args, options);
+    const { keyspace, resolved } = await this.#start(call, args);
     const key = cluster.placeKey(keyspace, checkKey(args.key));
     const need = majority(keyspace.replicationFactor);
     // The keyspace's default level may be regional, which must not limit the search.
@@ -119,14 +115,10 @@ export class WriteResolver {
    * Replicates a write to as many replicas as `level` requires. Throws LEVEL_NOT_ALLOWED and the errors of
    * `awaitVersion`.
    */
-  async replicate(
-    caller: Caller,
-    args: WriteRef & { level: LevelName },
-    options: { timeoutMs?: number | undefined },
-  ): Promise<ClientReceipt> {
+  async replicate(call: Call, args: WriteRef & { level: LevelName }): Promise<ClientReceipt> {
     const uncertain = this.#parseWriteId(args.writeId);
     const { level } = args;
-    const { keyspace, resolved } = await this.#start(caller, args, { ...options, level });
+    const { keyspace, resolved } = await this.#start(withOptions(call, { level }), args);
     const key = this.#deps.cluster.placeKey(keyspace, checkKey(args.key));
     const byConsensus = resolved.level.route === 'consensus';
     const { plan } = resolved;
@@ -161,16 +153,12 @@ export class WriteResolver {
     return { ...checkWriteId(writeId), witnesses };
   }
 
-  async #start(
-    caller: Caller,
-    { keyspace: name }: WriteRef,
-    options: { timeoutMs?: number | undefined; level?: LevelName },
-  ) {
+  async #start(call: Call, { keyspace: name }: WriteRef) {
     const { directory, timeouts, coordinator } = this.#deps;
-    const times = requestTimes(options, coordinator.clock, timeouts);
-    const keyspace = await directory.require(caller.tenant, name, times.deadlineMs);
+    const times = requestTimes(call, coordinator.clock, timeouts);
+    const keyspace = await directory.require(call.caller.tenant, name, times.deadlineMs);
     const context = { path: 'write', times, region: coordinator.region } as const;
-    return { keyspace, resolved: resolveLevel(keyspace, options, context) };
+    return { keyspace, resolved: resolveLevel(keyspace, call.options, context) };
   }
 }
 

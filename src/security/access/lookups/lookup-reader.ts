@@ -14,7 +14,9 @@ import type {
   ConsistencyOptions,
   Entry,
   KeyRef,
+  OperationScope,
   ReadHorizon,
+  ResponseSizeMeter,
 } from '../../../data/service/store.ts';
 import { shapeTextOf } from '../rule-sets.ts';
 
@@ -60,7 +62,7 @@ export interface ReadOptions {
   /** With it, the result need only be as recent as the other reads of its query. */
   readonly horizon?: ReadHorizon | undefined;
   /** Counts the values as they arrive, and stops the read by throwing. */
-  readonly meter?: ConsistencyOptions['responseSize'];
+  readonly meter?: ResponseSizeMeter | undefined;
 }
 
 interface Freshness extends ReadOptions {
@@ -173,7 +175,7 @@ export class LookupReader {
 
   #optionsFor(keyspace: Keyspace, maxStalenessMs: number): ConsistencyOptions {
     const level = this.levelFor(keyspace);
-    return level === 'LINEARIZABLE' ? { level } : { level, maxStalenessMs, isLookup: true };
+    return level === 'LINEARIZABLE' ? { level } : { level, maxStalenessMs };
   }
 
   async #readKeyspace(
@@ -193,18 +195,18 @@ export class LookupReader {
       .filter((key) => !isValidKey(key))
       .map((key) => failed(key, 'The looked-up key is empty, too long or malformed.'));
     const remaining = keys.filter(isValidKey);
-    // The read advances a copy of the horizon, because no relation has to be as recent as a lookup.
-    const options = {
-      ...this.#optionsFor(keyspace, boundMs),
+    const options = this.#optionsFor(keyspace, boundMs);
+    const scope: OperationScope = {
+      // The read advances a copy of the horizon, because no relation has to be as recent as a lookup.
       horizon: horizon && { ...horizon },
       // Outside a query, no other read shares the poll, which costs more than reading a few keys.
       bypassesCache: !horizon,
       responseSize: meter,
     };
     while (remaining.length > 0) {
-      const batch = { keyspace: name, keys: remaining.splice(0, batchSize) };
+      const batch = { keyspace: name, keys: remaining.splice(0, batchSize), isLookup: true };
       const batchMs = this.#clock.monotonicMs();
-      const { entries, receipt } = await this.#store.getMany({ tenant }, batch, options);
+      const { entries, receipt } = await this.#store.getMany({ tenant }, batch, options, scope);
       // An age of 0 may be rounded, and the result may still be from an earlier request's read.
       const ageMs = receipt.answered === 0 ? Math.max(1, receipt.stalenessMs ?? boundMs) : 0;
       lookups.push(...entries.map((entry) => toLookup(entry, batchMs - ageMs)));

@@ -1,10 +1,10 @@
 import type { LookupResult } from '../../../data/rules/scope.ts';
-import type { ConsistencyOptions, KeyRef } from '../../../data/service/store.ts';
+import type { KeyRef, OperationScope } from '../../../data/service/store.ts';
 import { heapBytesOf, type LookupMemory } from './lookup-memory.ts';
 import { lookupId, type Lookup, type LookupReader, type ReadOptions } from './lookup-reader.ts';
 import type { EarlierWrites } from './write-results.ts';
 
-interface LoadOptions extends Pick<ConsistencyOptions, 'refusesStale' | 'horizon'> {
+interface LoadOptions extends Pick<OperationScope, 'refusesStale' | 'horizon'> {
   readonly memory?: LookupMemory;
 }
 

@@ -238,15 +238,10 @@ export async function wasApplied(
 ): Promise<boolean> {
   if (idempotencyKey === undefined) return false;
   const { deps, caller, keyspace } = request;
-  const options = request.remaining({
-    level: deps.lookupReader.levelFor(keyspace),
-    omitValues: true,
-  });
-  const { entry } = await deps.unlimitedStore.get(
-    caller,
-    { keyspace: keyspace.name, key },
-    options,
-  );
+  const level = deps.lookupReader.levelFor(keyspace);
+  const { options } = request.remaining({ caller, options: { level } });
+  const read = { keyspace: keyspace.name, key, omitValues: true };
+  const { entry } = await deps.unlimitedStore.get(caller, read, options);
   return entry.cell.outcomes?.has(retryable({ keyspace, key }, idempotencyKey, []).id) === true;
 }
 

@@ -2,7 +2,7 @@ import { failedItem } from '../../../data/service/request/request-scope.ts';
 import { checkCount } from '../../../data/service/request/validation.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
 import type {
-  ConsistencyOptions,
+  Call,
   DeleteManyResult,
   DeleteRangeArguments,
   DeleteRangeResult,
@@ -23,7 +23,7 @@ import { writeKeys } from './write-keys.ts';
 export async function deleteKeys(
   request: UserRequest,
   args: KeysArguments,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<DeleteManyResult> {
   checkCount(args.keys.length, 'keys');
   const keys = [...new Set(args.keys)].map((key) => checkKey(key, 'keys'));
@@ -32,7 +32,7 @@ export async function deleteKeys(
     ({ size }) => size > 0,
   );
   const others = { ...args, keys: keys.filter((key) => !denied.has(key)) };
-  const result = await deleteMany(asUser(request), request.deps, request.call(options), others);
+  const result = await deleteMany(asUser(request), request.deps, request.remaining(call), others);
   const failed = [...denied].map((key) =>
     failedItem(key, request.denial({ action: 'delete', key })),
   );
@@ -43,9 +43,9 @@ export async function deleteKeys(
 export function deleteVisibleRange(
   request: UserRequest,
   args: DeleteRangeArguments,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<DeleteRangeResult> {
-  return deleteRange(asUser(request), request.deps, request.call(options), args);
+  return deleteRange(asUser(request), request.deps, request.remaining(call), args);
 }
 
 /** Returns the store that bulk deletions are built on, with the user's rules applied to each step. */
@@ -56,9 +56,8 @@ function asUser(request: UserRequest): DeletionStore {
   return {
     keyspace: () => Promise.resolve(request.keyspace),
     contextOf: (entry, caller) => store.contextOf(entry, caller),
-    getMany: (_caller, { keys }, options) => readVisible(request, { keys, options, isVisible }),
-    range: (_caller, args, options) =>
-      readVisibleRange(request, { args, options, isForDeletion: true }),
-    putMany: (_caller, { items }, options) => writeKeys(request, items, options),
+    read: (call, args) => readVisible(request, { args, call, isVisible }),
+    scan: (call, args) => readVisibleRange(request, { args, call, isForDeletion: true }),
+    write: (call, batch) => writeKeys(request, batch, call),
   };
 }

@@ -1,10 +1,6 @@
 import { requestTimes } from '../../../data/service/request/request-plan.ts';
-import type {
-  Call,
-  ConsistencyOptions,
-  GetManyResult,
-  KeyRef,
-} from '../../../data/service/store.ts';
+import { withOptions } from '../../../data/service/call.ts';
+import type { Call, GetManyResult, KeyRef } from '../../../data/service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import type { LookupMemory } from '../lookups/lookup-memory.ts';
 import { withoutReplicaActivity } from '../redact.ts';
@@ -12,7 +8,8 @@ import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
 import { withSessionAfterFilter } from './visible-session.ts';
 
-export interface UserCall extends Call {
+export interface UserCall {
+  readonly call: Call;
   readonly deps: AccessDeps;
   readonly memory: LookupMemory;
 }
@@ -23,18 +20,18 @@ export class KeyspaceRequests {
   readonly #limit: TimeLimit;
 
   static async start(
-    call: UserCall,
+    { call, deps, memory }: UserCall,
     keys: readonly KeyRef[],
     { isWrite }: { isWrite: boolean },
   ): Promise<KeyspaceRequests> {
-    const { deps, caller, options } = call;
+    const { caller } = call;
     const { clock } = deps.coordinator;
-    const limit = new TimeLimit(clock, requestTimes(options, clock, deps.timeouts, keys.length));
+    const limit = new TimeLimit(clock, requestTimes(call, clock, deps.timeouts, keys.length));
     const names = [...new Set(keys.map(({ keyspace }) => keyspace))];
     const shared = {
       limit,
-      memory: call.memory,
-      refusesStale: options.refusesStale,
+      memory,
+      refusesStale: call.refusesStale,
       writeStartMs: isWrite ? clock.monotonicMs() : undefined,
     };
     const starting = names.map(
@@ -54,16 +51,16 @@ export class KeyspaceRequests {
     return request;
   }
 
-  remaining(options: ConsistencyOptions): ConsistencyOptions {
-    return this.#limit.apply(options);
+  remaining(call: Call): Call {
+    return this.#limit.apply(call);
   }
 
   /** Returns the result with a receipt and a session token that depend only on its entries, which are filtered. */
   async afterFilter(
     { entries, receipt }: Omit<GetManyResult, 'session'>,
-    options: ConsistencyOptions,
+    call: Call,
   ): Promise<GetManyResult> {
-    let { session } = options;
+    let { session } = call.options;
     for (const [name, visible] of Map.groupBy(entries, ({ keyspace }) => keyspace.name)) {
       const request = this.of(name);
       const read = {
@@ -71,7 +68,8 @@ export class KeyspaceRequests {
         visible,
         isConsensus: true,
       };
-      ({ session } = await withSessionAfterFilter(request, { ...options, session }, read, {}));
+      const continued = withOptions(call, { session });
+      ({ session } = await withSessionAfterFilter(request, continued, read, {}));
     }
     return { entries, receipt: withoutReplicaActivity(receipt), session: session ?? '' };
   }

@@ -70,11 +70,11 @@ const exceeded = new WeakMap<ResponseSizeMeter, StoreError>();
  * A transaction that has written must not fail, so it may exceed the limit. The operation's next one is then refused.
  */
 function withResponseSize(transact: Transact): Transact {
-  return async ({ caller, options: { responseSize, ...options } }, request) => {
-    if (!responseSize) return transact({ caller, options }, request);
+  return async ({ responseSize, ...call }, request) => {
+    if (!responseSize) return transact(call, request);
     const earlier = exceeded.get(responseSize);
     if (earlier) throw earlier;
-    const result = await transact({ caller, options }, request);
+    const result = await transact(call, request);
     try {
       for (const entry of result.entries) countEntries(responseSize, entry);
     } catch (error) {

@@ -4,12 +4,7 @@ import { joinTokens } from '../../../data/service/join-tokens.ts';
 import { policies } from '../../../data/metadata/policies.ts';
 import { isOverloaded, minConcurrentPages } from '../../../data/service/read/find.ts';
 import { checkCount, checkPage } from '../../../data/service/request/validation.ts';
-import type {
-  ConsistencyOptions,
-  FindEachResult,
-  RangeResult,
-  Request,
-} from '../../../data/service/store.ts';
+import type { Call, FindEachResult, RangeResult, Request } from '../../../data/service/store.ts';
 import { LookupLimitError } from '../lookups/lookup-memory.ts';
 import { QueryFields } from '../query-fields.ts';
 import { withoutReplicaActivity } from '../redact.ts';
@@ -33,12 +28,12 @@ import { readWholePage, readWholePages } from './whole-page.ts';
 export async function findVisible(
   request: UserRequest,
   args: Request<'find'>,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<RangeResult> {
   const { deps } = request;
   const { limit, reverse } = checkPage(args.first, args.last);
   const fields = new QueryFields(request, args);
-  request.sharePolls(options);
+  request.sharePolls(call);
   const planned = await request.settle(
     () => planQuery(request, fields),
     (plan) => plan === 'NO_KEY' || plan === 'DENY',
@@ -47,19 +42,20 @@ export async function findVisible(
   checkVisibleIndex(request.keyspace, args.index);
   if (planned === 'EVERY_KEY')
     return request.confirmRead(
-      readWholePage(request, args, options),
+      readWholePage(request, args, call),
       () => allowsEveryKey(readableKeys(request)),
-      () => findVisible(request, args, options),
+      () => findVisible(request, args, call),
     );
   let verdict = planned;
   // A page of a random size would rarely be requested again.
   const isPadded = verdict === 'UNDECIDED';
-  const readOptions = isPadded ? { ...options, bypassesCache: true } : options;
-  const reads = new UnfilteredReads(request, readOptions);
+  const reads = new UnfilteredReads(request, isPadded ? { ...call, bypassesCache: true } : call);
   const scanLimit = new IndexScanLimit(request, reads, reverse);
+  // Rules need the value of every row.
+  const unfiltered = { ...args, omitValues: false, allowsBareKeys: false };
   const page = await fillPage(request, {
     limit,
-    batches: scanIndex(args, {
+    batches: scanIndex(unfiltered, {
       firstBatchSize: firstBatchSize(request, verdict, limit),
       async find(batch) {
         const found = await deps.store.scan(reads.call(), { ...batch, kind: 'find' });
@@ -76,8 +72,8 @@ export async function findVisible(
   const receipt = withoutReplicaActivity(reads.receipt);
   const visible = page.edges.map(({ entry }) => entry);
   const minStampUs = Math.floor(deps.coordinator.clock.nowMs() * 1_000);
-  const result = { ...toConnection(page, args, (entry) => reads.release(entry)), receipt };
-  return withSessionAfterFilter(request, options, { scope: {}, visible, minStampUs }, result);
+  const result = { ...toConnection(page, args, (entry) => reads.release(entry, args)), receipt };
+  return withSessionAfterFilter(request, call, { scope: {}, visible, minStampUs }, result);
 }
 
 /**
@@ -87,24 +83,24 @@ export async function findVisible(
 export async function findEachVisible(
   request: UserRequest,
   args: Request<'findEach'>,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<FindEachResult> {
   const { store } = request.deps;
-  const { keyspace, index, queries } = args;
+  const { queries, ...shared } = args;
   checkCount(queries.length, 'queries');
-  checkVisibleIndex(request.keyspace, index);
-  request.sharePolls(options);
+  checkVisibleIndex(request.keyspace, args.index);
+  request.sharePolls(call);
   // This request has read no lookups, so a rule that needs one that is not cached leaves the decision to each query.
   const isAllowed = () => allowsEveryKey(readableKeys(request));
   if (isAllowed())
-    return request.confirmRead(readWholePages(request, args, options), isAllowed, () =>
-      findEachVisible(request, args, options),
+    return request.confirmRead(readWholePages(request, args, call), isAllowed, () =>
+      findEachVisible(request, args, call),
     );
   const pages: RangeResult[] = [];
   const run = async ([at, query]: [number, (typeof queries)[number]]): Promise<void> => {
     const own = request.fork();
     try {
-      pages[at] = await findVisible(own, { ...query, kind: 'find', keyspace, index }, options);
+      pages[at] = await findVisible(own, { ...query, ...shared, kind: 'find' }, call);
     } finally {
       own.releaseLookups();
     }
@@ -112,7 +108,7 @@ export async function findEachVisible(
   const lacksRoom = (error: unknown) => error instanceof LookupLimitError || isOverloaded(error);
   await forEachWithRoom(queries.entries(), minConcurrentPages, run, lacksRoom);
   const sessions = pages.map(({ session }) => session);
-  const session = (await joinTokens(store, request.caller, sessions)) ?? options.session ?? '';
+  const session = (await joinTokens(store, request.caller, sessions)) ?? call.options.session ?? '';
   return { pages, session };
 }
 

@@ -4,11 +4,12 @@ import { memoize } from '../../../base/runtime/memoize.ts';
 import { checkCount } from '../../../data/service/request/validation.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
 import type {
-  ConsistencyOptions,
+  Call,
   Entry,
   EntryResult,
   GetManyResult,
   Request,
+  RequestArguments,
 } from '../../../data/service/store.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
@@ -22,19 +23,27 @@ const batchSize = 64;
 export async function getKey(
   request: UserRequest,
   read: Request<'get'>,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<EntryResult> {
   const { deps, keyspace } = request;
   const { key } = read;
-  request.sharePolls(options);
+  request.sharePolls(call);
   const checking = checkKeys(request, [checkKey(key)]);
   if (checking instanceof Promise ? await checking : checking)
     return request.confirmRead(
-      deps.store.read(request.call(options), read),
+      deps.store.read(request.remaining(call), read),
       () => allowsKeys(request, [key]),
-      () => getKey(request, read, options),
+      () => getKey(request, read, call),
     );
-  const result = await readVisible(request, { keys: [key], options });
+  const { omitValues, prefersUnlisted, finishesIntents } = read;
+  const args = {
+    keyspace: keyspace.name,
+    keys: [key],
+    omitValues,
+    prefersUnlisted,
+    finishesIntents,
+  };
+  const result = await readVisible(request, { args, call });
   return Object.assign(result, { entry: result.entries[0] ?? absentEntry({ keyspace, key }) });
 }
 
@@ -42,17 +51,17 @@ export async function getKey(
 export async function getKeys(
   request: UserRequest,
   read: Request<'getMany'>,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<GetManyResult> {
   const { keys } = read;
   checkCount(keys.length, 'keys');
   for (const key of keys) checkKey(key, 'keys');
-  request.sharePolls(options);
-  if (!(await checkKeys(request, keys))) return readVisible(request, { keys, options });
+  request.sharePolls(call);
+  if (!(await checkKeys(request, keys))) return readVisible(request, { args: read, call });
   return request.confirmRead(
-    request.deps.store.read(request.call(options), read),
+    request.deps.store.read(request.remaining(call), read),
     () => allowsKeys(request, keys),
-    () => getKeys(request, read, options),
+    () => getKeys(request, read, call),
   );
 }
 
@@ -93,8 +102,8 @@ const treatsKeysAlike = memoize((rules: RuleSet): boolean =>
 );
 
 interface VisibleRead {
-  readonly keys: readonly string[];
-  readonly options: ConsistencyOptions;
+  readonly args: RequestArguments<'getMany'>;
+  readonly call: Call;
   /** Default: the user may read the entry. */
   readonly isVisible?: (entry: Entry) => boolean;
 }
@@ -102,22 +111,23 @@ interface VisibleRead {
 /** Reads the keys, and returns the entries that are not visible as absent. */
 export async function readVisible(
   request: UserRequest,
-  { keys, options, isVisible = (entry) => request.mayRead(entry) }: VisibleRead,
+  { args, call, isVisible = (entry) => request.mayRead(entry) }: VisibleRead,
 ): Promise<GetManyResult> {
   const { deps, keyspace } = request;
-  const reads = new UnfilteredReads(request, options);
+  const { keys } = args;
+  const reads = new UnfilteredReads(request, call);
+  // Rules need the values, and the token that replaces the store's lists no key.
+  const unfiltered = { ...args, kind: 'getMany', omitValues: false, isUnlisted: true } as const;
   const remaining = [...new Set(keys)];
   const visible = new Map<string, Entry>();
   do {
-    const batch = { keyspace: keyspace.name, keys: remaining.splice(0, batchSize) };
-    const { entries } = reads.record(
-      await deps.store.read(reads.call(), { ...batch, kind: 'getMany' }),
-    );
+    const batch = { ...unfiltered, keys: remaining.splice(0, batchSize) };
+    const { entries } = reads.record(await deps.store.read(reads.call(), batch));
     const verdicts = await request.checkEach(entries, isVisible);
     for (const entry of entries.filter((_, index) => verdicts[index]))
-      visible.set(entry.key, reads.release(entry));
+      visible.set(entry.key, reads.release(entry, args));
   } while (remaining.length > 0);
   const read = { scope: { keys }, visible: [...visible.values()] };
   const entries = keys.map((key) => visible.get(key) ?? absentEntry({ keyspace, key }));
-  return withSessionAfterFilter(request, options, read, { entries, receipt: reads.receipt });
+  return withSessionAfterFilter(request, call, read, { entries, receipt: reads.receipt });
 }

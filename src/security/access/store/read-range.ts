@@ -1,12 +1,7 @@
 import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import { applyCursors, rangeBounds } from '../../../data/service/read/range-page.ts';
 import { checkPage } from '../../../data/service/request/validation.ts';
-import type {
-  ConsistencyOptions,
-  Entry,
-  RangeArguments,
-  RangeResult,
-} from '../../../data/service/store.ts';
+import type { Call, Entry, RangeResult, RequestArguments } from '../../../data/service/store.ts';
 import {
   allowsEveryKey,
   intersectBounds,
@@ -28,8 +23,8 @@ import { withSessionAfterFilter } from './visible-session.ts';
 import { readWholePage } from './whole-page.ts';
 
 export interface RangeRead {
-  readonly args: RangeArguments;
-  readonly options: ConsistencyOptions;
+  readonly args: RequestArguments<'range'>;
+  readonly call: Call;
   /** If true, rows must be deletable as well as readable. */
   readonly isForDeletion?: boolean;
   /** A further condition on rows. */
@@ -45,21 +40,21 @@ export async function readVisibleRange(
   read: RangeRead,
 ): Promise<RangeResult> {
   const { deps, keyspace } = request;
-  const { args, options, isForDeletion = false, filter } = read;
+  const { args, call, isForDeletion = false, filter } = read;
   const { limit, reverse } = checkPage(args.first, args.last);
   const requested = rangeBounds(args);
   const bounds = applyCursors(requested, deps.signer, keyspace, args);
-  request.sharePolls(options);
+  request.sharePolls(call);
   const allowed = await allowedCandidates(request, requested, read);
   if (allowsEveryKey(allowed) && !isForDeletion && !filter)
     return request.confirmRead(
-      readWholePage(request, { ...args, kind: 'range' }, options),
+      readWholePage(request, { ...args, kind: 'range' }, call),
       () =>
         allowsEveryKey(planScan(request.rules, request, { operation: 'READ', bounds: requested })),
       () => readVisibleRange(request, read),
     );
   const ranges = rangesOf(allowed).flatMap((range) => intersectBounds(range, bounds) ?? []);
-  const reads = new UnfilteredReads(request, options);
+  const reads = new UnfilteredReads(request, call);
   // If the keys alone decide, the ranges hold no hidden key that a cache hit could say anything about.
   const isDecided = allowed.every((candidate) => candidate.isDecided);
   const batches = scanRanges({
@@ -68,10 +63,16 @@ export async function readVisibleRange(
     reverse,
     firstBatchSize: Math.max(limit + 1, isDecided ? 0 : minFilteredBatchSize),
     async readPage(page) {
-      const call = reads.call(!isDecided || options.refusesStale === true);
-      return reads.record(
-        await deps.store.scan(call, { ...page, keyspace: keyspace.name, kind: 'range' }),
-      );
+      const { onScanned, finishesIntents } = args;
+      const batch = {
+        ...page,
+        kind: 'range',
+        keyspace: keyspace.name,
+        onScanned,
+        finishesIntents,
+      } as const;
+      const unfiltered = reads.call(!isDecided || call.refusesStale === true);
+      return reads.record(await deps.store.scan(unfiltered, batch));
     },
   });
   const page = await fillPage(request, {
@@ -85,8 +86,8 @@ export async function readVisibleRange(
   });
   const { receipt } = reads;
   const visible = page.edges.map(({ entry }) => entry);
-  const result = { ...toConnection(page, args, (entry) => reads.release(entry)), receipt };
-  return withSessionAfterFilter(request, options, { scope: bounds, visible }, result);
+  const result = { ...toConnection(page, args, (entry) => reads.release(entry, args)), receipt };
+  return withSessionAfterFilter(request, call, { scope: bounds, visible }, result);
 }
 
 async function allowedCandidates(

@@ -1,22 +1,22 @@
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
-import type { Entry, KeyRef, Request, SnapshotResult } from '../../../data/service/store.ts';
+import type { Call, Entry, KeyRef, Request, SnapshotResult } from '../../../data/service/store.ts';
 import { checkKeyCount } from '../../../data/service/transactions/transaction-keys.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
 import { checkKeys, getKeys } from './read-keys.ts';
-import { releaseEntry, unfilteredOptions } from './unfiltered-reads.ts';
+import { releaseEntry, unfilteredCall } from './unfiltered-reads.ts';
 
 /** As in `getMany`, a key that its name denies fails the request, and one that its value hides is absent. */
 export async function snapshotKeys(
-  call: UserCall,
+  userCall: UserCall,
   request: Request<'snapshot'>,
 ): Promise<SnapshotResult> {
-  const { deps, caller, options } = call;
+  const { deps, call } = userCall;
   const { keys, hold = [] } = request;
   checkKeyCount(keys.length, 'keys');
   for (const { key } of keys) checkKey(key, 'keys');
-  const requests = await KeyspaceRequests.start(call, keys, { isWrite: hold.length > 0 });
+  const requests = await KeyspaceRequests.start(userCall, keys, { isWrite: hold.length > 0 });
   const checking = [...Map.groupBy(keys, ({ keyspace }) => keyspace)].map(async ([name, group]) =>
     checkKeys(
       requests.of(name),
@@ -31,16 +31,16 @@ export async function snapshotKeys(
   // A lookup may change during the read, and the rules may then need the values after all.
   const isFinal =
     isReadable && keys.every(({ keyspace }) => requests.of(keyspace).lookups.size === 0);
-  if (isFinal) return deps.store.read({ caller, options: requests.remaining(options) }, read);
-  const unfiltered = requests.remaining(unfilteredOptions(options));
-  const result = await deps.store.read({ caller, options: unfiltered }, read);
+  if (isFinal) return deps.store.read(requests.remaining(call), read);
+  const unfiltered = requests.remaining(unfilteredCall(call));
+  const result = await deps.store.read(unfiltered, { ...read, omitValues: false });
   const visible = await visibleAmong(requests, result.entries);
   const entries = result.entries.map((entry) =>
     visible.has(entry)
-      ? releaseEntry(requests.of(entry.keyspace.name), entry, options)
+      ? releaseEntry(requests.of(entry.keyspace.name), entry, call, request)
       : absentEntry(entry),
   );
-  const filtered = await requests.afterFilter({ entries, receipt: result.receipt }, options);
+  const filtered = await requests.afterFilter({ entries, receipt: result.receipt }, call);
   return { ...filtered, ticket: result.ticket };
 }
 
@@ -59,7 +59,8 @@ async function writableAmong(request: UserRequest, refs: readonly KeyRef[]): Pro
   const keys = refs.filter((_, index) => !open[index]).map(({ key }) => key);
   if (keys.length === 0) return [...refs];
   const read = { kind: 'getMany', keyspace: request.keyspace.name, keys } as const;
-  const { entries } = await getKeys(request, read, { level: 'LINEARIZABLE' });
+  const call: Call = { caller: request.caller, options: { level: 'LINEARIZABLE' } };
+  const { entries } = await getKeys(request, read, call);
   const verdicts = await request.checkEach(entries, (entry) => {
     const [value] = request.valuesOf(entry);
     return value !== undefined && request.allows('UPDATE', entry, value);

@@ -15,7 +15,6 @@ import {
 } from './authorize-write.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
 import { isTransactionRetry } from './transaction-retry.ts';
-import { unfilteredOptions } from './unfiltered-reads.ts';
 import { orderWrites, type OrderedWrite } from './write-order.ts';
 import { expectationOf, intendedWrite, visibleEntry, withoutContent } from './write-keys.ts';
 
@@ -41,13 +40,13 @@ type IsRetry = () => Promise<boolean>;
  * that a user can delete a board and then its tasks. One run never mixes the two, which would allow more than either.
  */
 export async function transactKeys(
-  call: UserCall,
+  userCall: UserCall,
   args: TransactArguments,
 ): Promise<TransactResult> {
   const named = transactionKeys(args);
-  const requests = await KeyspaceRequests.start(call, named, { isWrite: true });
-  const transaction = { ...call, requests, named, args };
-  const ordered = orderWrites(call.deps, requests, args.writes);
+  const requests = await KeyspaceRequests.start(userCall, named, { isWrite: true });
+  const transaction = { ...userCall, requests, named, args };
+  const ordered = orderWrites(userCall.deps, requests, args.writes);
   if (!ordered) return run(transaction, []);
   const positionOf = ({ details }: StoreError): number =>
     named.findIndex(
@@ -75,16 +74,17 @@ async function run(
   transaction: UserTransaction,
   ordered: readonly OrderedWrite[],
 ): Promise<TransactResult> {
-  const { deps, caller, options, requests, args } = transaction;
-  const idempotencyKey = scopeIdempotencyKey(caller, args);
+  const { deps, call, requests, args } = transaction;
+  const idempotencyKey = scopeIdempotencyKey(call.caller, args);
   const keys = await authorizeKeys(transaction, ordered, idempotencyKey);
   const isReadable = keys.every((key) => key.isReadable);
-  const remaining = requests.remaining(isReadable ? options : unfilteredOptions(options));
   const result = await deps.store
-    .write(
-      { caller, options: remaining },
-      { kind: 'transact', ticket: args.ticket, ...withGuards(keys), idempotencyKey },
-    )
+    .write(requests.remaining(call), {
+      kind: 'transact',
+      ticket: args.ticket,
+      ...withGuards(keys),
+      idempotencyKey,
+    })
     .catch((error: unknown) => {
       // The error does not say which write caused it.
       const written = keys.filter(({ write }) => write);
@@ -105,7 +105,7 @@ async function run(
   const entries = await Promise.all(filtering);
   if (isReadable && entries.every((entry, at) => entry === result.entries[at])) return result;
   const { applied, failed, transactionId, writeId, receipt } = result;
-  const filtered = await requests.afterFilter({ entries, receipt }, options);
+  const filtered = await requests.afterFilter({ entries, receipt }, call);
   return { ...filtered, applied, failed, transactionId, writeId };
 }
 

@@ -22,7 +22,8 @@ export async function isTransactionRetry(
   // A transaction of one key has no record.
   if (!second) return wasApplied(request, first.key, idempotencyKey);
   const { deps, caller, nowMs } = request;
-  const times = requestTimes(request.remaining({}), deps.coordinator.clock, deps.timeouts);
+  const call = request.remaining({ caller, options: {} });
+  const times = requestTimes(call, deps.coordinator.clock, deps.timeouts);
   const id = transactionIdFor(caller.tenant, idempotencyKey);
   const record = await deps.transactionRecords.read(id, times);
   const steps = keys.map(({ keyspace }) => requests.of(keyspace));

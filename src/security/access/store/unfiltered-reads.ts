@@ -1,14 +1,10 @@
 import { combineReceipts } from '../../../replication/coordinator/receipt.ts';
+import { withTimeLeft } from '../../../data/service/call.ts';
+import type { ValueFlags } from '../../../data/service/request-flags.ts';
 import { shouldOmitValues, withoutValues } from '../../../data/service/entry.ts';
 import { countEntries } from '../../../data/service/records/shown-size.ts';
-import { requestTimes, withTimeLeft } from '../../../data/service/request/request-plan.ts';
-import type {
-  Call,
-  ClientReceipt,
-  ConsistencyOptions,
-  Entry,
-  StoreResult,
-} from '../../../data/service/store.ts';
+import { requestTimes } from '../../../data/service/request/request-plan.ts';
+import type { Call, ClientReceipt, Entry, StoreResult } from '../../../data/service/store.ts';
 import { withoutRepairCounts } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 
@@ -18,20 +14,20 @@ const minReadsBeforeLate = 3;
 /** Tracks the store reads of one request whose results are filtered afterward. They share its timeout and receipt. */
 export class UnfilteredReads {
   readonly #request: UserRequest;
-  readonly #options: ConsistencyOptions;
+  readonly #call: Call;
   readonly #startMs: number;
   readonly #deadlineMs: number;
   readonly #receipts: ClientReceipt[] = [];
 
-  constructor(request: UserRequest, options: ConsistencyOptions) {
+  constructor(request: UserRequest, call: Call) {
     const { coordinator, timeouts } = request.deps;
     const { startMs, deadlineMs } = requestTimes(
-      request.remaining(options),
+      request.remaining(call),
       coordinator.clock,
       timeouts,
     );
     this.#request = request;
-    this.#options = options;
+    this.#call = call;
     this.#startMs = startMs;
     this.#deadlineMs = deadlineMs;
   }
@@ -51,8 +47,7 @@ export class UnfilteredReads {
   /** Returns the call for the next read. */
   call(refusesStale = true): Call {
     const leftMs = Math.floor(this.#deadlineMs - this.#nowMs());
-    const options = withTimeLeft(unfilteredOptions(this.#options, refusesStale), leftMs);
-    return { caller: this.#request.caller, options };
+    return withTimeLeft(unfilteredCall(this.#call, refusesStale), leftMs);
   }
 
   record<Result extends StoreResult>(result: Result): Result {
@@ -60,8 +55,8 @@ export class UnfilteredReads {
     return result;
   }
 
-  release(entry: Entry): Entry {
-    return releaseEntry(this.#request, entry, this.#options);
+  release(entry: Entry, flags: ValueFlags): Entry {
+    return releaseEntry(this.#request, entry, this.#call, flags);
   }
 
   #nowMs(): number {
@@ -70,30 +65,21 @@ export class UnfilteredReads {
 }
 
 /**
- * Returns the options for a call whose entries are filtered. Rules need the values, and hidden ones have no size. A
- * result's age would show who else had read or written a hidden key.
+ * Returns the call for a read whose entries are filtered. Hidden values have no size, and a result's age would show who
+ * else had read or written a hidden key.
  */
-export function unfilteredOptions(
-  options: ConsistencyOptions,
-  refusesStale = true,
-): ConsistencyOptions {
-  return {
-    ...options,
-    omitValues: false,
-    allowsBareKeys: false,
-    responseSize: undefined,
-    isUnlisted: true,
-    refusesStale,
-  };
+export function unfilteredCall(call: Call, refusesStale = true): Call {
+  return { ...call, responseSize: undefined, refusesStale };
 }
 
-/** Applies the options that `unfilteredOptions` withheld to a visible entry. */
+/** Omits or counts the values of a visible entry, which its unfiltered read has left undone. */
 export function releaseEntry(
   request: UserRequest,
   entry: Entry,
-  options: ConsistencyOptions,
+  { responseSize }: Call,
+  flags: ValueFlags,
 ): Entry {
-  if (shouldOmitValues(entry.keyspace, options)) return withoutValues(entry);
-  countEntries(options.responseSize, entry);
+  if (shouldOmitValues(entry.keyspace, flags)) return withoutValues(entry);
+  countEntries(responseSize, entry);
   return request.visiblePart(entry);
 }

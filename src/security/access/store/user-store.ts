@@ -1,12 +1,11 @@
 import { StoreError } from '../../../base/errors.ts';
-import { withoutBound } from '../../../data/service/cache/bound.ts';
+import { withoutBound } from '../../../data/service/call.ts';
 import { isInConflict } from '../../../data/service/entry.ts';
 import { requestTimes } from '../../../data/service/request/request-plan.ts';
 import { toData } from '../../../data/service/store-layer.ts';
 import type {
   Call,
   Caller,
-  ConsistencyOptions,
   Data,
   Entry,
   KeyWrite,
@@ -73,27 +72,29 @@ export function notForUsers(): Promise<never> {
 
 function createUserData(deps: AccessDeps): Data {
   const { store } = deps;
-  const get = withRules(deps, async (request, read: Request<'get'>, options, responses) =>
-    responses.entry(await getKey(request, read, options)),
+  const get = withRules(deps, async (request, read: Request<'get'>, call, responses) =>
+    responses.entry(await getKey(request, read, call)),
   );
-  const scan = withRules(deps, async (request, page: PageRequest, options, responses) =>
-    responses.range(await scanVisible(request, page, options)),
+  const scan = withRules(deps, async (request, page: PageRequest, call, responses) =>
+    responses.range(await scanVisible(request, page, call)),
   );
-  const write = withRules(deps, async (request, intended: KeyWrite, options, responses) =>
-    responses.write(await writeKey(request, intended, options)),
+  const write = withRules(deps, async (request, intended: KeyWrite, call, responses) =>
+    responses.write(await writeKey(request, intended, call)),
   );
   return toData({
     get,
-    getEach: withRules(deps, async (request, read, options, responses) => {
-      const { keyspace, keys } = read;
+    getEach: withRules(deps, async (request, read, call, responses) => {
+      const { keys } = read;
       const readApart = () => {
-        const reads = keys.map((key) => get(request.call(options), { kind: 'get', keyspace, key }));
+        const { keyspace, omitValues, isUnlisted, prefersUnlisted } = read;
+        const each = { kind: 'get', keyspace, omitValues, isUnlisted, prefersUnlisted } as const;
+        const reads = keys.map((key) => get(request.remaining(call), { ...each, key }));
         return Promise.all(reads.map((one) => one.catch((error: unknown) => error as Error)));
       };
-      request.sharePolls(options);
+      request.sharePolls(call);
       if (!(await areReadable(request, keys).catch(() => false))) return readApart();
       const reading = store
-        .read(request.call(options), read)
+        .read(request.remaining(call), read)
         .then((results) =>
           results.map((result) =>
             result instanceof Error ? (responses.error(result) as Error) : responses.entry(result),
@@ -101,37 +102,37 @@ function createUserData(deps: AccessDeps): Data {
         );
       return request.confirmRead(reading, () => allowsKeys(request, keys), readApart);
     }),
-    getMany: withRules(deps, async (request, read, options, responses) =>
-      responses.entries(await getKeys(request, read, options)),
+    getMany: withRules(deps, async (request, read, call, responses) =>
+      responses.entries(await getKeys(request, read, call)),
     ),
     snapshot: (call, read) =>
       respond(deps, call.caller, async (responses, memory) =>
-        responses.snapshot(await snapshotKeys({ ...call, deps, memory }, read)),
+        responses.snapshot(await snapshotKeys({ call, deps, memory }, read)),
       ),
     range: scan,
     find: scan,
-    findEach: withRules(deps, async (request, args, options, responses) =>
-      responses.pages(await findEachVisible(request, args, options)),
+    findEach: withRules(deps, async (request, args, call, responses) =>
+      responses.pages(await findEachVisible(request, args, call)),
     ),
     conflicts: scan,
     put: write,
     update: write,
     delete: write,
     compareAndSet: write,
-    putMany: withRules(deps, async (request, { items }, options, responses) =>
-      responses.batch(await writeKeys(request, items, options)),
+    putMany: withRules(deps, async (request, batch, call, responses) =>
+      responses.batch(await writeKeys(request, batch, call)),
     ),
-    deleteMany: withRules(deps, async (request, args, options, responses) =>
-      responses.deletion(await deleteKeys(request, args, options)),
+    deleteMany: withRules(deps, async (request, args, call, responses) =>
+      responses.deletion(await deleteKeys(request, args, call)),
     ),
-    deleteRange: withRules(deps, async (request, args, options, responses) => {
-      const result = await deleteVisibleRange(request, args, options);
+    deleteRange: withRules(deps, async (request, args, call, responses) => {
+      const result = await deleteVisibleRange(request, args, call);
       const endCursor = result.endCursor && responses.token(result.endCursor);
       return { ...responses.deletion(result), hasNextPage: result.hasNextPage, endCursor };
     }),
     transact: (call, args) =>
       respond(deps, call.caller, async (responses, memory) =>
-        responses.transaction(await transactKeys({ ...call, deps, memory }, args)),
+        responses.transaction(await transactKeys({ call, deps, memory }, args)),
       ),
     // The write ID proves that the write was the caller's own, so it can be resolved even after access has ended.
     resolveWrite: (call, ref) =>
@@ -147,14 +148,10 @@ async function areReadable(request: UserRequest, keys: readonly string[]): Promi
   return checkKeys(request, keys);
 }
 
-function scanVisible(
-  request: UserRequest,
-  args: PageRequest,
-  options: ConsistencyOptions,
-): Promise<RangeResult> {
-  if (args.kind === 'find') return findVisible(request, args, options);
-  if (args.kind === 'range') return readVisibleRange(request, { args, options });
-  return readVisibleRange(request, { args, options: withoutBound(options), filter: isInConflict });
+function scanVisible(request: UserRequest, args: PageRequest, call: Call): Promise<RangeResult> {
+  if (args.kind === 'find') return findVisible(request, args, call);
+  if (args.kind === 'range') return readVisibleRange(request, { args, call });
+  return readVisibleRange(request, { args, call: withoutBound(call), filter: isInConflict });
 }
 
 /** Returns the number of items that extend a request's default timeout. */
@@ -166,28 +163,20 @@ function itemsOf(args: Request): number {
 /** Returns a handler that runs `handle` with the rules of the request's keyspace, and starts the request's timeout. */
 function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
   deps: AccessDeps,
-  handle: (
-    request: UserRequest,
-    args: Args,
-    options: ConsistencyOptions,
-    responses: Responses,
-  ) => Promise<Result>,
+  handle: (request: UserRequest, args: Args, call: Call, responses: Responses) => Promise<Result>,
 ): (call: Call, args: Args) => Promise<Result> {
-  return ({ caller, options }, args) =>
-    respond(deps, caller, (responses, memory) => {
+  return (call, args) =>
+    respond(deps, call.caller, (responses, memory) => {
       const { clock } = deps.coordinator;
-      const limit = new TimeLimit(
-        clock,
-        requestTimes(options, clock, deps.timeouts, itemsOf(args)),
-      );
-      const { refusesStale } = options;
+      const limit = new TimeLimit(clock, requestTimes(call, clock, deps.timeouts, itemsOf(args)));
+      const { caller, refusesStale } = call;
       const request = startUserRequest(deps, caller, args.keyspace, {
         limit,
         memory,
         refusesStale,
         writeStartMs: readKinds.has(args.kind) ? undefined : clock.monotonicMs(),
       });
-      const run = (started: UserRequest) => handle(started, args, options, responses);
+      const run = (started: UserRequest) => handle(started, args, call, responses);
       return request instanceof Promise ? request.then(run) : run(request);
     });
 }

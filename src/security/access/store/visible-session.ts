@@ -10,7 +10,7 @@ import {
   withStamp,
   type Session,
 } from '../../../data/service/sessions/session.ts';
-import type { ConsistencyOptions, Entry } from '../../../data/service/store.ts';
+import type { Call, Entry } from '../../../data/service/store.ts';
 import type { UserRequest } from '../user-request.ts';
 
 interface FilteredRead {
@@ -30,7 +30,7 @@ interface FilteredRead {
  */
 export async function withSessionAfterFilter<Result extends object>(
   request: UserRequest,
-  options: ConsistencyOptions,
+  call: Call,
   { scope, visible, isConsensus = false, minStampUs = 0 }: FilteredRead,
   result: Result,
 ): Promise<Result & { readonly session: string }> {
@@ -40,8 +40,8 @@ export async function withSessionAfterFilter<Result extends object>(
     keyspace,
   } = request;
   const { sessions, coordinator, timeouts } = deps;
-  let session = sessions.verify(tenant, options.session);
-  const quorum = isConsensus || quorumOfRead(request, options, session);
+  let session = sessions.verify(tenant, call.options.session);
+  const quorum = isConsensus || quorumOfRead(request, call, session);
   if (quorum) {
     const keys =
       'keys' in scope
@@ -57,7 +57,7 @@ export async function withSessionAfterFilter<Result extends object>(
   const plan = {
     need: 1,
     writeBack: false,
-    ...requestTimes(request.remaining(options), coordinator.clock, timeouts),
+    ...requestTimes(request.remaining(call), coordinator.clock, timeouts),
   };
   const fitted = await sessions.fitToken(tenant, session, { plan, isLocal: true });
   return Object.assign(sessions.lazyToken(tenant, fitted), result);
@@ -66,11 +66,11 @@ export async function withSessionAfterFilter<Result extends object>(
 /** Repeats the store's planning, which depends on no entry. Returns undefined if the read reached no quorum. */
 function quorumOfRead(
   { deps, keyspace }: UserRequest,
-  options: ConsistencyOptions,
+  call: Call,
   session: Session,
 ): UnlistedQuorum | undefined {
-  const times = requestTimes(options, deps.coordinator.clock, deps.timeouts);
-  const resolved = resolveBoundedLevel(keyspace, options, { path: 'read', times });
+  const times = requestTimes(call, deps.coordinator.clock, deps.timeouts);
+  const resolved = resolveBoundedLevel(keyspace, call, { path: 'read', times });
   const request = {
     path: 'read',
     keys: [],

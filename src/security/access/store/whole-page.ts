@@ -6,7 +6,7 @@ import { joinTokens } from '../../../data/service/join-tokens.ts';
 import { countEntries, shownBytesOf } from '../../../data/service/records/shown-size.ts';
 import { checkPage } from '../../../data/service/request/validation.ts';
 import type {
-  ConsistencyOptions,
+  Call,
   FindEachResult,
   Page,
   RangeResult,
@@ -19,46 +19,42 @@ type PageRequest = Request<'range' | 'find'>;
 
 interface Continuation {
   readonly args: PageRequest;
-  readonly options: ConsistencyOptions;
+  readonly call: Call;
   readonly reads: UnfilteredReads;
 }
 
 export function readWholePage(
   request: UserRequest,
   args: PageRequest,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<RangeResult> {
-  const reads = readsIfShown(request, options);
-  const reading = request.deps.store.scan(request.call(options), args);
+  const reads = readsIfShown(request, call);
+  const reading = request.deps.store.scan(request.remaining(call), args);
   if (!reads) return reading;
   return reading.then((page) =>
     isCutBySize(page, args)
-      ? continuePage(request, { args, options, reads }, page, page.session)
+      ? continuePage(request, { args, call, reads }, page, page.session)
       : page,
   );
 }
 
 export async function readWholePages(
   request: UserRequest,
-  { keyspace, index, queries }: Request<'findEach'>,
-  options: ConsistencyOptions,
+  batch: Request<'findEach'>,
+  call: Call,
 ): Promise<FindEachResult> {
-  const reads = readsIfShown(request, options);
-  const found = await request.deps.store.scan(request.call(options), {
-    kind: 'findEach',
-    keyspace,
-    index,
-    queries,
-  });
+  const reads = readsIfShown(request, call);
+  const found = await request.deps.store.scan(request.remaining(call), batch);
   if (!reads) return found;
+  const { queries, ...shared } = batch;
   const pages = [...found.pages];
   let session: string | undefined;
   for (const [at, page] of found.pages.entries()) {
-    const args = { ...queries[at], kind: 'find', keyspace, index } as const;
+    const args = { ...queries[at], ...shared, kind: 'find' } as const;
     if (!isCutBySize(page, args)) continue;
     const whole = await continuePage(
       request,
-      { args, options, reads },
+      { args, call, reads },
       page,
       session ?? found.session,
     );
@@ -68,14 +64,9 @@ export async function readWholePages(
 }
 
 /** Returns undefined unless the user gets the page as it is. A typed query cuts its own pages from these. */
-function readsIfShown(
-  request: UserRequest,
-  options: ConsistencyOptions,
-): UnfilteredReads | undefined {
+function readsIfShown(request: UserRequest, call: Call): UnfilteredReads | undefined {
   return (
-    request.keyspace.model &&
-    options.responseSize?.isForUser &&
-    new UnfilteredReads(request, options)
+    request.keyspace.model && call.responseSize?.isForUser && new UnfilteredReads(request, call)
   );
 }
 
@@ -95,7 +86,7 @@ function requestAfter({ edges }: Page, args: PageRequest, size: number): PageReq
 /** The result has the receipt of the first read, which does not show that there were others. */
 async function continuePage(
   request: UserRequest,
-  { args, options, reads }: Continuation,
+  { args, call, reads }: Continuation,
   first: Page,
   session: string,
 ): Promise<RangeResult> {
@@ -110,14 +101,14 @@ async function continuePage(
   let [page, rest, isFull] = [first, args, false];
   while (!isFull && isCutBySize(page, rest) && !reads.isLate) {
     rest = requestAfter(page, args, limit - edges.length);
-    const next = await store.scan(request.call({ ...options, responseSize: undefined }), rest);
+    const next = await store.scan(request.remaining({ ...call, responseSize: undefined }), rest);
     page = reads.record(next);
     sessions.push(next.session);
     for (const edge of inScanOrder(page.edges).filter(({ entry }) => !keys.has(entry.key))) {
       bytes += shownBytesOf(edge.entry);
       isFull = bytes > coordinator.pageBytes || !request.holdHidden(edge.entry);
       if (isFull) break;
-      countEntries(options.responseSize, edge.entry);
+      countEntries(call.responseSize, edge.entry);
       edges.push(edge);
       keys.add(edge.entry.key);
     }

@@ -4,13 +4,14 @@ import { failedItem } from '../../../data/service/request/request-scope.ts';
 import { checkCount, checkWriteOptions } from '../../../data/service/request/validation.ts';
 import type {
   BatchItemResult,
+  Call,
   CompareAndSetArguments,
-  ConsistencyOptions,
   Entry,
   Expectation,
   KeyWrite,
   PutManyArguments,
   PutManyResult,
+  RequestArguments,
   ResultOf,
 } from '../../../data/service/store.ts';
 import { absentEntry } from '../redact.ts';
@@ -33,7 +34,7 @@ export interface Written {
 export async function writeKey(
   request: UserRequest,
   write: KeyWrite,
-  options: ConsistencyOptions,
+  call: Call,
 ): Promise<Written> {
   // The children may belong to another user.
   if (write.kind === 'compareAndSet' && write.keepChildren)
@@ -45,7 +46,7 @@ export async function writeKey(
       write.kind === 'compareAndSet' && (overrides.guard || 'value' in write.expect)
         ? { ...write, ...overrides, expect: expectationOf(request, write) }
         : { ...write, ...overrides };
-    const result = await request.deps.store.write(request.call(options), sent);
+    const result = await request.deps.store.write(request.remaining(call), sent);
     const isFinal = isReadable && request.lookups.size === 0;
     return { result, entry: isFinal ? result.entry : await visibleEntry(request, result.entry) };
   } catch (error) {
@@ -127,16 +128,21 @@ type Item = PutManyArguments['items'][number];
 /** Each item is authorized separately, and a denied one fails alone. */
 export async function writeKeys(
   request: UserRequest,
-  items: readonly Item[],
-  options: ConsistencyOptions,
+  { items, startsSession }: RequestArguments<'putMany'>,
+  call: Call,
 ): Promise<PutManyResult> {
   const { deps, keyspace } = request;
   checkCount(items.length, 'items');
   for (const item of items) checkWriteOptions(item);
   const checked = await Promise.all(items.map((item) => authorizeItem(request, item)));
   const allowed = checked.flatMap((item) => ('error' in item ? [] : item.write));
-  const batch = { kind: 'putMany', keyspace: keyspace.name, items: allowed } as const;
-  const sent = await deps.store.write(request.call(options), batch);
+  const batch = {
+    kind: 'putMany',
+    keyspace: keyspace.name,
+    items: allowed,
+    startsSession,
+  } as const;
+  const sent = await deps.store.write(request.remaining(call), batch);
   const remaining = sent.results.values();
   const entries = sent.results.flatMap((item) => ('result' in item ? item.result.entry : []));
   const visible = await visibleAfterWrite(request, entries);

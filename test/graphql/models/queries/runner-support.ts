@@ -1,6 +1,7 @@
 import { createQueryRunner } from '../../../../src/api/query-runner/runner.ts';
 import { and, orderOf } from '../../../queries/filters.ts';
 import { admin, withModels } from '../support.ts';
+import { throughShorthands } from '../../../support/through-shorthands.ts';
 
 export const sdl = (settings = '') => `
   type Board @model @allow(to: [READ], when: "value.name != 'hidden'") {
@@ -29,6 +30,13 @@ export const idsOf = ({ edges }) => edges.map(({ entry }) => entry.key);
 export const numbered = (count, valueOf, prefix = 't') =>
   Array.from({ length: count }, (_, n) => [prefix + String(n).padStart(5, '0'), valueOf(n)]);
 
+/** Returns the call of a query that runs with these changes. */
+export const callOf = ({ caller = admin, options = {}, scope } = {}) => ({
+  ...scope,
+  caller,
+  options,
+});
+
 /** Adds `fill`, `runner`, `page`, `walk` and `count`. Their last parameter changes the runner's dependencies. */
 export function withRunner(body, { settings, ...options } = {}) {
   const run = (world) => {
@@ -37,7 +45,6 @@ export function withRunner(body, { settings, ...options } = {}) {
     world.world.network.delay = () => 1;
     const runner = (changes) =>
       createQueryRunner({
-        store,
         caller: admin,
         clock: services.clock,
         random: services.random,
@@ -47,9 +54,10 @@ export function withRunner(body, { settings, ...options } = {}) {
         pageBytes: 4_194_304,
         openWorkspace: () => services.admission.budget.openWorkspace(),
         ...changes,
+        store: throughShorthands(changes?.store ?? store),
       });
     const page = async (query, args, changes) =>
-      (await runner(changes).pages([toQuery(query)], args, changes?.options ?? {}))[0];
+      (await runner(changes).pages([toQuery(query)], args, callOf(changes)))[0];
     return body({
       ...world,
       runner,
@@ -77,7 +85,7 @@ export function withRunner(body, { settings, ...options } = {}) {
       },
       async count(query, changes) {
         const [queries, request] = [[toQuery(query)], { aggregates: [] }];
-        return (await runner(changes).summaries(queries, request, changes?.options ?? {}))[0].count;
+        return (await runner(changes).summaries(queries, request, callOf(changes)))[0].count;
       },
     });
   };

@@ -8,7 +8,7 @@ import {
   GatewayBudget,
 } from '../../../../src/security/quotas/gateway-budget.ts';
 import { admin, user, withModels } from '../support.ts';
-import { idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
+import { callOf, idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
 
 const { and, eq, not, or, related } = f;
 const caller = user('ada');
@@ -154,7 +154,7 @@ describe('store calls', () => {
       for (let n = 0; n < 5; n++) {
         // A page is kept once the logs of its replicas are followed, and the first reads can meet different ones.
         await services.clock.sleep(100);
-        found = await runner().summaries(queries, { aggregates: [] }, {});
+        found = await runner().summaries(queries, { aggregates: [] }, callOf());
       }
       expect(found.map(({ count }) => count)).toEqual(Array(20).fill(10));
       expect(reads.map(({ method }) => method)).toEqual(Array(5).fill('findEach'));
@@ -275,7 +275,7 @@ describe('limits', () => {
       const charges = [];
       const shared = runner({ maxScannedRecords: 1_300, charge: (cost) => charges.push(cost) });
       const count = () =>
-        shared.summaries([toQuery({ filter: eq('size', 2) })], { aggregates: [] }, {});
+        shared.summaries([toQuery({ filter: eq('size', 2) })], { aggregates: [] }, callOf());
       for (let n = 0; n < 4; n++) await count();
       expect(await failureOf(count())).toMatch(/^LIMIT_EXCEEDED/);
       expect(charges).toEqual([250]);
@@ -297,9 +297,9 @@ describe('limits', () => {
     withRunner(async ({ fill, count, page }) => {
       await fill('Task', tasks);
       const sizes = [];
-      const options = { responseSize: { add: (bytes) => sizes.push(bytes) } };
-      await count({ filter: eq('size', 2) }, { options });
-      const found = await page({ order: 'size' }, {}, { options, pageBytes: 50 });
+      const scope = { responseSize: { add: (bytes) => sizes.push(bytes) } };
+      await count({ filter: eq('size', 2) }, { scope });
+      const found = await page({ order: 'size' }, {}, { scope, pageBytes: 50 });
       expect([found.edges.length, found.hasNextPage, sizes.length]).toEqual([2, true, 2]);
     }));
 });
@@ -310,7 +310,12 @@ describe('a long scan', () => {
     await put('Task', 't', { title: 'a'.repeat(bytes) });
     const { edges, ...page } = await store.range(admin, { keyspace: 'Task' }, {});
     const calls = [];
-    const range = async (_caller, { first, after = '0' }, { responseSize, bypassesCache }) => {
+    const range = async (
+      _caller,
+      { first, after = '0' },
+      _options,
+      { responseSize, bypassesCache },
+    ) => {
       const end = Math.min(count, Number(after) + first);
       const keys = Array.from({ length: end - after }, (_, n) => String(Number(after) + n + 1));
       responseSize?.add(keys.length * bytes);
@@ -371,9 +376,9 @@ describe("the gateway's memory budget", () => {
         'Task',
         tasks.map(([id, task], n) => [id, { ...task, size: 300 - n }]),
       );
-      const getMany = async (caller, request, options) => {
+      const getMany = async (caller, request, ...rest) => {
         await put('Task', request.keys.at(-1), { size: 0 });
-        return store.getMany(caller, request, options);
+        return store.getMany(caller, request, ...rest);
       };
       const changes = { ...small(), store: { ...store, getMany } };
       const found = await page({ order: 'size' }, { offset: 200, first: 3 }, changes);
@@ -387,7 +392,7 @@ describe("the gateway's memory budget", () => {
       await fill('Task', tasks);
       const queries = [
         (changes) => page({ order: 'size title' }, { offset: 290 }, changes),
-        (changes) => runner(changes).summaries([toQuery({})], groups, {}),
+        (changes) => runner(changes).summaries([toQuery({})], groups, callOf(changes)),
       ];
       for (const query of queries) {
         const [tight, busy] = [small(), budgetOf(4_000_000)];
@@ -463,7 +468,11 @@ describe('unusual records and indexes', () => {
         const query = { model: 'Task', filter: { ...filter, ignoreCase: true }, order };
         let [found, page] = ['', undefined];
         do {
-          [page] = await queries.pages([query], { first: 1, after: page?.edges[0].cursor }, {});
+          [page] = await queries.pages(
+            [query],
+            { first: 1, after: page?.edges[0].cursor },
+            callOf(),
+          );
           found += idsOf(page)[0].at(-1);
         } while (page.hasNextPage);
         expect(found).toBe(expected);
@@ -526,12 +535,12 @@ describe('a USER', () => {
         numbered(8, (n) => ({ size: n === 0 || n === 7 ? 1 : 99 })),
       );
       // Each hidden record stands for a stretch at which the store ends a page.
-      const range = async (as, args, options) => {
-        const unfiltered = { ...options, allowsBareKeys: false };
-        const found = await store.range(admin, { ...args, first: 1 }, unfiltered);
+      const range = async (as, args, ...rest) => {
+        const unfiltered = { ...args, first: 1, allowsBareKeys: false };
+        const found = await store.range(admin, unfiltered, ...rest);
         const [edge] = found.edges;
         if (!edge?.entry.live[0].value.includes('99')) return found;
-        options.onScanned(10_000);
+        args.onScanned(10_000);
         return { ...found, edges: [], endCursor: edge.cursor };
       };
       const changes = { caller, maxScannedRecords: 100, store: { ...store, range } };

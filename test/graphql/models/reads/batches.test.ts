@@ -5,6 +5,7 @@ import { toEntry } from '../../../../src/data/service/entry.ts';
 import { verifySession } from '../../../../src/data/service/sessions/session-token.ts';
 import { admin, user } from '../support.ts';
 import { task, withBoard } from './board.ts';
+import { throughShorthands } from '../../../support/through-shorthands.ts';
 
 const summary = (reads) => reads.splice(0).map(({ method, keyspace }) => `${method} ${keyspace}`);
 
@@ -64,7 +65,7 @@ test('a failed read is reported for each parent that needed it', () =>
     const { put, services, store } = models;
     await fill(put);
     const fail = () => Promise.reject(new StoreError('READ_TIMEOUT', 'Too slow.'));
-    services.store = { ...store, getMany: fail };
+    services.store = throughShorthands({ ...store, getMany: fail });
     const query = '{ tasks { nodes { assignee { name } } } }';
     const expected = await observe(models, query, {});
     expect(expected.errors).toHaveLength(12);

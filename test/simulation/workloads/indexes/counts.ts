@@ -8,12 +8,12 @@ import type { Random } from '../../../../src/base/runtime/random.ts';
 import type { ConsistencyOptions, Store } from '../../../../src/data/service/store.ts';
 import type { Condition, Count } from '../../checkers/indexes/counts.ts';
 import { withOverrides } from '../../controls/stores.ts';
-import type { Gateway } from '../../world/gateway.ts';
 import { caller } from '../writer.ts';
 import type { Space } from './client.ts';
 import { domains, pick } from './data.ts';
 import { Failure, faultCodes } from './driver.ts';
-import type { SimulatedDriver } from './simulated-driver.ts';
+import type { Route, SimulatedDriver } from './simulated-driver.ts';
+import { throughShorthands } from '../../../support/through-shorthands.ts';
 
 /** Declares every index of the workload, so a query also meets one that is being built or was dropped. */
 const sdl = `type Item @model
@@ -46,11 +46,11 @@ function toFilter({ member, values, isNegated }: Condition): Filter {
 /** A workload has few keys. With short pages, a query still takes several reads, and a fault can fall between them. */
 function withShortPages(store: Store, first: number): Store {
   return withOverrides<Store>(store, {
-    range: (who, args, options) => store.range(who, { ...args, first }, options),
-    find: (who, args, options) => store.find(who, { ...args, first }, options),
-    findEach(who, args, options) {
+    range: (who, args, options, scope) => store.range(who, { ...args, first }, options, scope),
+    find: (who, args, options, scope) => store.find(who, { ...args, first }, options, scope),
+    findEach(who, args, options, scope) {
       const queries = args.queries.map((query) => ({ ...query, first }));
-      return store.findEach(who, { ...args, queries }, options);
+      return store.findEach(who, { ...args, queries }, options, scope);
     },
   });
 }
@@ -65,10 +65,13 @@ export async function randomCount(
   const filter: Filter = { kind: 'and', filters: conditions.map(toFilter) };
   const queries = [{ model: keyspace, filter, order: [] }];
   const [pageSize, lists] = [pick(random, [2, 3, 100]), random.next() < 0.3];
-  const run = async (store: Store, options: ConsistencyOptions, { assembled }: Gateway) => {
+  const run = async (store: Store, options: ConsistencyOptions, { gateway, scope }: Route) => {
+    const { assembled } = gateway;
+    const admin = { ...caller, role: 'ADMIN', credential: 'simulator' } as const;
+    const call = { ...scope, caller: admin, options };
     const runner = createQueryRunner({
-      store: withShortPages(store, pageSize),
-      caller: { ...caller, role: 'ADMIN', credential: 'simulator' },
+      store: throughShorthands(withShortPages(store, pageSize)),
+      caller: admin,
       models: new Map([[keyspace, modelFor(keyspace)]]),
       clock: assembled.deps.clock,
       timeouts: assembled.timeouts,
@@ -77,8 +80,8 @@ export async function randomCount(
       pageBytes: 1_000_000,
       openWorkspace: () => new GatewayBudget().openWorkspace(),
     });
-    const [page] = lists ? await runner.pages(queries, { first: 100 }, options) : [];
-    const [summary] = lists ? [] : await runner.summaries(queries, { aggregates: [] }, options);
+    const [page] = lists ? await runner.pages(queries, { first: 100 }, call) : [];
+    const [summary] = lists ? [] : await runner.summaries(queries, { aggregates: [] }, call);
     const read = indexes.filter(({ name }) => runner.plans.some(({ index }) => index === name));
     return {
       indexed: read.flatMap(({ fields }) => fields),

@@ -1,5 +1,10 @@
 import { StoreError } from '../../../../src/base/errors.ts';
-import type { ConsistencyOptions, Entry, Store } from '../../../../src/data/service/store.ts';
+import type {
+  ConsistencyOptions,
+  Entry,
+  OperationScope,
+  Store,
+} from '../../../../src/data/service/store.ts';
 import type { Document } from '../../checkers/indexes/filter.ts';
 import { isMajorityWrite } from '../../checkers/indexes/history.ts';
 import type { Operation } from '../../history.ts';
@@ -10,7 +15,11 @@ import { byKeys, byRange } from './data.ts';
 import { Failure, type Driver, type Request, type WriteRequest } from './driver.ts';
 import type { IndexFaults } from './faults.ts';
 
-type Send<T> = (store: Store, options: ConsistencyOptions, gateway: Gateway) => Promise<T>;
+export interface Route {
+  readonly gateway: Gateway;
+  readonly scope?: OperationScope;
+}
+type Send<T> = (store: Store, options: ConsistencyOptions, route: Route) => Promise<T>;
 
 /** Sends one client's requests to the gateways in turn, so that concurrent writes and the next query all differ. */
 export class SimulatedDriver implements Driver {
@@ -25,8 +34,8 @@ export class SimulatedDriver implements Driver {
   }
 
   get: Driver['get'] = (request) =>
-    this.#send('read', request, async (store, options) => {
-      const { entry, session } = await store.get(caller, request, options);
+    this.#send('read', request, async (store, options, { scope }) => {
+      const { entry, session } = await store.get(caller, request, options, scope);
       return { values: valuesOf(entry), context: store.contextOf(entry, caller), session };
     });
 
@@ -36,13 +45,14 @@ export class SimulatedDriver implements Driver {
     );
 
   find: Driver['find'] = (request) =>
-    this.#send('read', request, async (store, options) => {
+    this.#send('read', request, async (store, options, { scope }) => {
       const { keyspace, query, keys, page } = request;
       if (query.index === byKeys) {
         const { entries, session, receipt } = await store.getMany(
           caller,
           { keyspace, keys },
           options,
+          scope,
         );
         const rows = entries.map(toRow).filter(({ values }) => values.length > 0);
         return { rows, next: undefined, session, isValidated: receipt.validated === true };
@@ -53,8 +63,8 @@ export class SimulatedDriver implements Driver {
         ...{ from: JSON.stringify(query.from), to: JSON.stringify(query.to) },
       };
       const result = await (query.index === byRange
-        ? store.range(caller, { keyspace, ...page }, options)
-        : store.find(caller, args, options));
+        ? store.range(caller, { keyspace, ...page }, options, scope)
+        : store.find(caller, args, options, scope));
       const { edges, session, receipt } = result;
       const [hasMore, cursor] =
         'last' in page
@@ -76,8 +86,8 @@ export class SimulatedDriver implements Driver {
   newId = (): number => this.#world.newValue();
   report = (problem: string): void => void this.#world.problems.push(problem);
 
-  /** Chooses the gateway of the next request, and any options beyond those of the request. */
-  protected route(): { readonly gateway: Gateway; readonly options?: ConsistencyOptions } {
+  /** Chooses the gateway of the next request, and the operation that it belongs to. */
+  protected route(): Route {
     const { gateways } = this.#world;
     return { gateway: gateways[this.#turn++ % gateways.length]! };
   }
@@ -104,7 +114,8 @@ export class SimulatedDriver implements Driver {
   ): Promise<T | Failure> {
     const world = this.#world;
     const { keyspace, key = 'index', level, session } = request;
-    const { gateway, options } = this.route();
+    const route = this.route();
+    const { gateway } = route;
     const timeoutMs = world.options.requestMs;
     const process = world.newProcess();
     const line = { process, op, key: `${keyspace}/${key}`, level, timeoutMs };
@@ -116,7 +127,7 @@ export class SimulatedDriver implements Driver {
       ? this.#faults.dropForwards(gateway.name, keyspace, key)
       : undefined;
     const result = await gateway
-      .ask((store) => send(store, { ...options, level, session, timeoutMs }, gateway))
+      .ask((store) => send(store, { level, session, timeoutMs }, route))
       .catch(toFailure);
     endFault?.();
     operation.tookMs = world.schedule.nowMs - startMs;

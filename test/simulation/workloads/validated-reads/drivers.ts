@@ -1,4 +1,8 @@
-import type { ConsistencyOptions, Store } from '../../../../src/data/service/store.ts';
+import type {
+  ConsistencyOptions,
+  OperationScope,
+  Store,
+} from '../../../../src/data/service/store.ts';
 import type { Gateway } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import type { WriteRequest } from '../indexes/driver.ts';
@@ -15,7 +19,7 @@ export const journal = 'journal';
 export class PinnedDriver extends SimulatedDriver {
   readonly #world: World;
   readonly #place: number;
-  #query: { readonly gateway: Gateway; readonly options: ConsistencyOptions } | undefined;
+  #query: { readonly gateway: Gateway; readonly scope: OperationScope } | undefined;
 
   constructor(world: World, faults: IndexFaults, place: number) {
     super(world, faults);
@@ -27,7 +31,7 @@ export class PinnedDriver extends SimulatedDriver {
   async asOneQuery(fields: () => Promise<void>): Promise<void> {
     const { gateway } = this.route();
     const startMs = gateway.process.clock.monotonicMs();
-    this.#query = { gateway, options: { horizon: { startMs, sinceMs: startMs } } };
+    this.#query = { gateway, scope: { horizon: { startMs, sinceMs: startMs } } };
     await fields();
     this.#query = undefined;
   }

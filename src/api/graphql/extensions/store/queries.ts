@@ -23,7 +23,7 @@ export async function sendQuery(to: Target, request: Request<'query'>): Promise<
   const { model: name, where, orderBy, offset, ...page } = request;
   const { query, runner } = await prepare(to, { name, where, orderBy });
   const bounds = offset === undefined ? page : { ...page, offset };
-  return only(await runner.pages([query], bounds, to.consistency));
+  return only(await runner.pages([query], bounds, to.call));
 }
 
 export async function sendSummary(
@@ -38,7 +38,7 @@ export async function sendSummary(
     groupBy: groupBy && toGroupBy(model, groupBy, 'groupBy'),
     groupLists: groupBy && [toGroupList({ orderBy, first })],
   };
-  const summary = only(await runner.summaries([query], request, to.consistency));
+  const summary = only(await runner.summaries([query], request, to.call));
   // The result has the names that the caller used, in the order of the request.
   const named = {
     aggregates: aggregateOperators.flatMap((operator) =>
@@ -54,7 +54,7 @@ export async function sendSummary(
 
 /** Each call has its own budget of scanned records, as it has its own limit of bytes. */
 async function prepare(
-  { services, caller, payer }: Target,
+  { services, call: { caller }, payer }: Target,
   { name, where, orderBy }: { name: string; where: unknown; orderBy?: unknown },
 ) {
   const { schemas, store, clock, random, admission } = services;

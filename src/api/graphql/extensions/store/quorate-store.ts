@@ -1,6 +1,7 @@
 import { badInput } from '../../../../base/errors.ts';
 import type { PageArguments } from '../../../../data/service/indexes/index-api.ts';
-import type { Kind, Shorthands } from '../../../../data/service/store.ts';
+import { withOnlyTimeout } from '../../../../data/service/call.ts';
+import type { Kind, RequestArguments, Shorthands } from '../../../../data/service/store.ts';
 import { transactionLimits } from '../../../../data/service/transactions/transaction-api.ts';
 import type { FieldArguments } from '../../consistency-options.ts';
 import { ChangeFeed } from './change-feed.ts';
@@ -42,7 +43,7 @@ export function createStore(scope: StoreScope): QuorateStore {
     };
   const { entry, entries, page, write, batch, deletion, rangeDeletion } = toResponse;
   return {
-    get: method('get', (to, request) => to.get(to.caller, request, to.consistency), entry),
+    get: method('get', (to, request) => to.get({ ...request, call: to.call }), entry),
     getMany: method('getMany', sendAs('getMany'), entries, keyCount),
     snapshot: method('snapshot', sendSnapshot, toResponse.snapshot, (args) => ({
       ...linearizable(args),
@@ -61,30 +62,32 @@ export function createStore(scope: StoreScope): QuorateStore {
       }),
       inModel,
     ),
-    put: method('put', sendAs('put'), write),
-    update: method('update', sendAs('update'), write),
+    put: method('put', sendWrite('put'), write),
+    update: method('update', sendWrite('update'), write),
     increment: method('increment', sendIncrement, write),
-    delete: method('delete', sendAs('delete'), write),
+    delete: method('delete', sendWrite('delete'), write),
     compareAndSet: method(
       'compareAndSet',
       sendAs('compareAndSet'),
       toResponse.comparison,
       linearizable,
     ),
-    putMany: method('putMany', sendAs('putMany'), batch, ({ items }) => ({ size: items.length })),
+    putMany: method('putMany', sendWrite('putMany'), batch, ({ items }) => ({
+      size: items.length,
+    })),
     deleteMany: method('deleteMany', sendAs('deleteMany'), deletion, keyCount),
     deleteRange: method('deleteRange', sendAs('deleteRange'), rangeDeletion, describeRangeDeletion),
     transact: method('transact', sendTransaction, toResponse.transaction, describeTransaction),
     resolveWrite: method(
       'resolveWrite',
-      ({ store, caller, consistency: { timeoutMs } }, request) =>
-        store.resolveWrite(caller, request, { timeoutMs }),
+      ({ store, call }, request) =>
+        store.resolve(withOnlyTimeout(call), { ...request, kind: 'resolveWrite' }),
       ({ result }) => result,
     ),
     awaitReplication: method(
       'awaitReplication',
-      ({ store, caller, consistency: { timeoutMs } }, request, { consistency: level }) =>
-        store.awaitReplication(caller, { ...request, level }, { timeoutMs }),
+      ({ store, call }, request, { consistency: level }) =>
+        store.resolve(withOnlyTimeout(call), { ...request, kind: 'awaitReplication', level }),
       ({ result, view }) => view.receiptOf(result),
     ),
     changes: (options) => new ChangeFeed(scope, checkOptions(shapes.changes, options)),
@@ -93,15 +96,21 @@ export function createStore(scope: StoreScope): QuorateStore {
 
 /** Sends the arguments unchanged, as a request of this kind. */
 function sendAs<K extends Kind>(kind: K) {
-  return ({ store, caller, consistency }: Target, request: Parameters<Shorthands[K]>[1]) => {
+  return ({ store, call }: Target, request: RequestArguments<K>) => {
     const shorthands: Shorthands = store;
-    return shorthands[kind](caller, request, consistency);
+    return shorthands[kind](call.caller, request, call.options, call);
   };
+}
+
+/** Like `sendAs`, for the writes that may start a session. */
+function sendWrite<K extends 'put' | 'update' | 'delete' | 'putMany'>(kind: K) {
+  return (to: Target, request: RequestArguments<K>) =>
+    sendAs(kind)(to, { ...request, startsSession: to.startsSession });
 }
 
 function sendIncrement(to: Target, { path, by, ...request }: RequestOf<'increment'>) {
   const edit = incrementEdit({ path, by, min: undefined, max: undefined });
-  return sendAs('update')(to, { ...request, changes: [edit] });
+  return sendWrite('update')(to, { ...request, changes: [edit] });
 }
 
 function sendTransaction(to: Target, request: RequestOf<'transact'>) {

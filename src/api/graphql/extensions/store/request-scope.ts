@@ -3,7 +3,7 @@ import { StoreError } from '../../../../base/errors.ts';
 import type { ChangesArguments } from '../../../../data/feed/change-event.ts';
 import type { BatchItemResult } from '../../../../data/service/store.ts';
 import type { Principal } from '../../../../security/tenancy/principal.ts';
-import { applyDefaults, inheritedBound } from '../../consistency-options.ts';
+import { applyDefaults, cachePolicyOf } from '../../consistency-options.ts';
 import { canSelect, fieldRules, type FieldRule } from '../../field-rules.ts';
 import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
 import { createReadBatcher } from '../../read-loader.ts';
@@ -47,9 +47,8 @@ export class RequestScope implements StoreScope {
     this.#isConcealed = actor !== principal && principal.role === 'USER';
     const view = plainView(request, actor);
     this.#view = this.#isConcealed ? { ...view, receiptOf: redactReceipt } : view;
-    const batcher = createReadBatcher(store, actor);
-    this.#get = (_caller, { keyspace, key }, consistency) =>
-      batcher.load({ keyspace, key, consistency });
+    const batcher = createReadBatcher(store);
+    this.#get = (read) => batcher.load(read);
   }
 
   async run<Result>(
@@ -121,21 +120,25 @@ export class RequestScope implements StoreScope {
     const { sessions, directive } = this.#state;
     const { side } = rules[method];
     const level = side && (directive[side] ?? preferences[side]);
-    const bound = side === 'read' && inheritedBound(directive, preferences);
-    const options = applyDefaults(args, { level, timeoutMs: directive.timeoutMs, ...bound });
+    const maxStalenessMs = side === 'read' ? directive.maxStalenessMs : undefined;
+    const options = applyDefaults(args, { level, timeoutMs: directive.timeoutMs, maxStalenessMs });
     const own = options.session === undefined ? [] : [options.session];
     const session = side && (await sessions.toOption([...started, ...own]));
-    return withMeter(this.#request, principal, (responseSize) => {
-      const consistency = { ...options, session, startsSession: true, responseSize };
-      return send({
+    return withMeter(this.#request, principal, (responseSize) =>
+      send({
         store,
         services: this.#request,
         get: this.#get,
-        caller: this.#actor,
+        call: {
+          caller: this.#actor,
+          options: { ...options, session },
+          responseSize,
+          ...(side === 'read' && cachePolicyOf(preferences)),
+        },
         payer: principal,
-        consistency,
-      });
-    });
+        startsSession: true,
+      }),
+    );
   }
 
   async #takeSlot(): Promise<() => void> {

@@ -1,13 +1,16 @@
 import type { ChangesArguments, ChangeEvent } from '../../../../data/feed/change-event.ts';
 import { checkLevel } from '../../../../security/quotas/allowed-levels.ts';
+import type { WriteFlags } from '../../../../data/service/request-flags.ts';
 import type {
-  ConsistencyOptions,
+  Call,
+  EntryResult,
   KeyRef,
   PutManyResult,
   ResponseSizeMeter,
   Store,
 } from '../../../../data/service/store.ts';
 import { tenantNameOf, type Principal } from '../../../../security/tenancy/principal.ts';
+import type { KeyRead } from '../../read-loader.ts';
 import type { FieldArguments } from '../../consistency-options.ts';
 import type { Services } from '../../request-context.ts';
 import type { Completed, View } from './results.ts';
@@ -24,15 +27,14 @@ export interface StoreCall {
 }
 
 /** The means to send an admitted call. */
-export interface Target {
+export interface Target extends WriteFlags {
   readonly store: Store;
   readonly services: Services;
   /** May batch the reads of several calls. */
-  readonly get: Store['get'];
-  readonly caller: Principal;
+  readonly get: (read: KeyRead) => Promise<EntryResult>;
+  readonly call: Call & { readonly caller: Principal };
   /** The principal that pays for the call. */
   readonly payer: Principal;
-  readonly consistency: ConsistencyOptions;
 }
 
 export interface OpenFeed {

@@ -1,6 +1,7 @@
 import { badInput } from '../../../../base/errors.ts';
 import { tenantNameOf, type Principal } from '../../../../security/tenancy/principal.ts';
 import { applyDefaults } from '../../consistency-options.ts';
+import { readKey } from '../../read-loader.ts';
 import type { Services } from '../../request-context.ts';
 import { string } from './checks.ts';
 import { createStore } from './quorate-store.ts';
@@ -23,20 +24,19 @@ export function createTenantStore(services: Services, tenantName: string): Quora
     async run(call, send) {
       const caller = tenantPrincipal(await resolveTenant(services, name));
 
-      const given = applyDefaults(call.args, { allowsDefaultBound: true });
+      const given = applyDefaults(call.args, {});
       // As in a header, an empty token starts a session.
-      const options =
-        given.session === '' ? { ...given, session: undefined, startsSession: true } : given;
-      const get = store.get.bind(store);
+      const startsSession = given.session === '';
+      const options = startsSession ? { ...given, session: undefined } : given;
       const leave = enter(caller, costOf(call));
       const result = await withMeter(services, caller, (responseSize) =>
         send({
           store,
           services,
-          get,
-          caller,
+          get: (read) => readKey(store, read),
+          call: { caller, options, responseSize, allowsDefaultBound: true },
           payer: caller,
-          consistency: { ...options, responseSize },
+          startsSession,
         }),
       ).finally(leave);
       return { result, session: tokenOf(result) ?? '', view: plainView(services, caller) };

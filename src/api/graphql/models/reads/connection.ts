@@ -7,7 +7,7 @@ import type { PageArguments } from '../../../../data/service/indexes/index-api.t
 import { joinTokens } from '../../../../data/service/join-tokens.ts';
 import { levels } from '../../../../data/metadata/levels.ts';
 import { checkInteger } from '../../../../data/service/request/validation.ts';
-import type { ClientReceipt, ConsistencyOptions, Page } from '../../../../data/service/store.ts';
+import type { Call, ClientReceipt, Page } from '../../../../data/service/store.ts';
 import { batched, sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { pageInfoOf } from '../../resolvers/entries.ts';
@@ -16,7 +16,7 @@ import { runnerOf } from '../queries/operation-runner.ts';
 import { groupListName, selectionOf, toGroupBy } from '../queries/summaries.ts';
 import { toGroupList, toSummaryView } from '../queries/summaries.ts';
 import type { Selection, SummaryView } from '../queries/summaries.ts';
-import { decodeAhead, toRecord, type RecordOptions } from '../../../query-runner/record.ts';
+import { decodeAhead, toRecord, type RecordOrigin } from '../../../query-runner/record.ts';
 import type { Filtered } from '../typed-api.ts';
 import { checkIndexVariables, type Arguments } from './index-conditions.ts';
 import type { FieldResolvers } from './record-fields.ts';
@@ -35,14 +35,14 @@ export interface Connection extends Matches {
   readonly session: string | undefined;
 }
 
-/** `options.session` must cover the matches. */
+/** `origin.session` must cover the matches. */
 export function toConnection(
   shape: RecordShape,
   { page, summaries, receipt }: Matches,
-  options: RecordOptions,
+  origin: RecordOrigin,
 ): Connection {
-  const nodes = page?.edges.map(({ entry }) => toRecord(shape, entry, options)) ?? [];
-  return { page, summaries, nodes, receipt, session: options.session };
+  const nodes = page?.edges.map(({ entry }) => toRecord(shape, entry, origin)) ?? [];
+  return { page, summaries, nodes, receipt, session: origin.session };
 }
 
 export function pageArguments(args: Arguments): PageArguments {
@@ -96,7 +96,9 @@ interface Read {
   readonly context: RequestContext;
   readonly info: GraphQLResolveInfo;
   readonly models: Models;
-  readonly options: ConsistencyOptions;
+  readonly call: Call;
+  /** Set for a relation. See `KeyReadFlags`. */
+  readonly prefersUnlisted?: boolean;
   /** Reads the page of each parent, if the request does not refine it. */
   readonly readPlain: () => Promise<Many<Page>>;
 }
@@ -111,7 +113,7 @@ export interface Many<Value> {
 export async function readMatches(
   own: readonly Query[],
   request: ConnectionRequest,
-  { context, info, models, options, readPlain }: Read,
+  { context, info, models, call, prefersUnlisted, readPlain }: Read,
 ): Promise<Many<Matches>> {
   const runner = runnerOf(context, info, models);
   const queries = own.map(({ model, filter, order }) => ({
@@ -121,12 +123,12 @@ export async function readMatches(
   }));
   const readPages = async (): Promise<Many<Page>> => {
     if (!request.isRefined) return readPlain();
-    const values = await runner.pages(queries, request.page, options);
+    const values = await runner.pages(queries, { ...request.page, prefersUnlisted }, call);
     return { values, sessions: values.map(({ session }) => session) };
   };
   const [pages, ...passes] = await Promise.all([
     request.needsPage ? readPages() : undefined,
-    ...request.requests.map((one) => runner.summaries(queries, one, options)),
+    ...request.requests.map((one) => runner.summaries(queries, { ...one, prefersUnlisted }, call)),
   ]);
   const sessions = new Set(pages?.sessions);
   const values = queries.map((_, parent): Matches => {
@@ -166,9 +168,9 @@ export async function readConnection(
 ): Promise<Connection> {
   const { values, sessions } = await readMatches([own], request, read);
   const session = await joinTokens(read.context.store, read.context.principal, sessions);
-  const { context, options } = read;
-  await decodeAhead(shape, values[0]?.page?.edges ?? [], { clock: context.clock, options });
-  return toConnection(shape, selected(values[0]), { ...read.options, session });
+  const { context, call } = read;
+  await decodeAhead(shape, values[0]?.page?.edges ?? [], { clock: context.clock, call });
+  return toConnection(shape, selected(values[0]), { call, session });
 }
 
 function selected<Part>(part: Part | undefined): Part {

@@ -26,10 +26,10 @@ export function entitiesField(models: readonly Model[]): RootField {
   return {
     name: '_entities',
     kind: 'entities',
-    run(options, args, context) {
+    run(call, args, context) {
       const representations = args['representations'] as readonly unknown[];
       checkCount(representations.length, 'representations');
-      const read = { context, options, recordsSession: true };
+      const read = { context, call, isRelated: false, recordsSession: true };
       return Promise.all(
         representations.map((one) => load(one, read).catch((error: unknown) => error)),
       );

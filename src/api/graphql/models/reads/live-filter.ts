@@ -135,9 +135,10 @@ type ReadPage = (page: { first: number; after?: string | undefined }) => Promise
 function createReader({ model, filter }: Selection, scope: LiveScope): ReadPage {
   const runner = queryRunnerFor(scope.context, scope.models);
   const query = { model: model.name, filter, order: [] };
+  const caller = scope.context.principal;
   return async (page) => {
     const [result] = await atQuorum(scope, (level) =>
-      runner.pages([query], page, { level, refusesStale: true }),
+      runner.pages([query], page, { caller, options: { level }, refusesStale: true }),
     );
     if (!result) throw new Error('the query has no page');
     return result;

@@ -2,7 +2,7 @@ import { hasStalenessField, indexArguments } from '../../../../data/models/index
 import type { Model, ModelIndex } from '../../../../data/models/model.ts';
 import { indexFields, rootFields } from '../../../../data/models/names.ts';
 import { everything, type Filter, type Query } from '../../../../data/queries/query.ts';
-import type { ConsistencyOptions, RangeResult } from '../../../../data/service/store.ts';
+import type { Call, RangeResult } from '../../../../data/service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { indexQuery } from '../queries/index-query.ts';
 import { decodeAhead, toRecord } from '../../../query-runner/record.ts';
@@ -31,12 +31,12 @@ function getField(model: Model): RootField {
     name: rootFields(model).get,
     kind: 'get',
     model: keyspace,
-    async run(consistency, args, { reads, clock }) {
+    async run(call, args, { reads, clock }) {
       const key = args['id'] as string;
-      const { entry, receipt, session } = await reads.load({ keyspace, key, consistency });
-      const decoding = decodeAhead(shape, [{ entry }], { clock, options: consistency });
+      const { entry, receipt, session } = await reads.load({ keyspace, key, call });
+      const decoding = decodeAhead(shape, [{ entry }], { clock, call });
       if (decoding) await decoding;
-      return { record: toRecord(shape, entry, { ...consistency, session }), receipt, session };
+      return { record: toRecord(shape, entry, { call, session }), receipt, session };
     },
     present: ({ record }: { record: unknown }) => record,
   };
@@ -50,17 +50,18 @@ export function lookupField({ name, model, index }: Lookup): RootField {
     kind: 'find',
     hasStalenessField: hasStalenessField(model, index),
     model: keyspace,
-    async run(options, args, { store, principal }) {
+    async run(call, args, { store }) {
       // GraphQL cannot require an argument that has an alias.
       const missing = fields.find((field) => (argumentOf(field, args) ?? null) === null);
       if (missing) throw badInput(`Argument "${missing.name}" needs a value.`, missing.name);
-      const request = { keyspace, index: index.name, ...toConditions(fields, args), first: 1 };
-      let page = await store.find(principal, request, options);
+      const query = { ...toConditions(fields, args), first: 1 };
+      const request = { kind: 'find', keyspace, index: index.name, ...query } as const;
+      let page = await store.scan(call, request);
       // A page can end early among deleted records, which must not count as "not found".
       while (page.edges.length === 0 && page.hasNextPage && page.endCursor !== undefined)
-        page = await store.find(principal, { ...request, after: page.endCursor }, options);
+        page = await store.scan(call, { ...request, after: page.endCursor });
       const { edges, receipt, session } = page;
-      const record = edges[0] ? toRecord(shape, edges[0].entry, { ...options, session }) : null;
+      const record = edges[0] ? toRecord(shape, edges[0].entry, { call, session }) : null;
       return { record, receipt, session };
     },
     present: ({ record }: { record: unknown }) => record,
@@ -75,12 +76,13 @@ function listField(model: Model, models: Models): RootField {
     kind: 'range',
     model: keyspace,
     run: connectionResolver({ model, indexed: [] }, models, {
-      readPage: (options, args, { store, principal }) =>
-        store.range(
-          principal,
-          { keyspace, prefix: prefixOf(args), ...pageArguments(args) },
-          options,
-        ),
+      readPage: (call, args, { store }) =>
+        store.scan(call, {
+          kind: 'range',
+          keyspace,
+          prefix: prefixOf(args),
+          ...pageArguments(args),
+        }),
       queryOf(args) {
         const value = prefixOf(args);
         const filter: Filter = value ? { kind: 'startsWith', path: ['id'], value } : everything;
@@ -99,10 +101,15 @@ function findField(model: Model, index: ModelIndex, models: Models): RootField {
     hasStalenessField: hasStalenessField(model, index),
     model: keyspace,
     run: connectionResolver({ model, indexed }, models, {
-      readPage(options, args, { store, principal }) {
+      readPage(call, args, { store }) {
         const query = { ...toConditions(indexed, args), ...pageArguments(args) };
-        const request = { keyspace, index: index.name, ...query, ignoresSiblings: true };
-        return store.find(principal, request, options);
+        return store.scan(call, {
+          kind: 'find',
+          keyspace,
+          index: index.name,
+          ...query,
+          ignoresSiblings: true,
+        });
       },
       queryOf: (args) => indexQuery(model, index, toConditions(indexed, args)),
     }),
@@ -111,11 +118,7 @@ function findField(model: Model, index: ModelIndex, models: Models): RootField {
 
 /** The records that a field selects with its own arguments, as a plain page and as a query. */
 interface Listing {
-  readonly readPage: (
-    options: ConsistencyOptions,
-    args: Arguments,
-    context: RequestContext,
-  ) => Promise<RangeResult>;
+  readonly readPage: (call: Call, args: Arguments, context: RequestContext) => Promise<RangeResult>;
   readonly queryOf: (args: Arguments) => Query;
 }
 
@@ -126,20 +129,20 @@ function connectionResolver(
 ): RootField['run'] {
   const { model } = filtered;
   const parse = requestParser(filtered, models);
-  return async (options, args, context, info) => {
+  return async (call, args, context, info) => {
     const request = parse(args, context, info);
     if (!request) {
-      const page = await readPage(options, args, context);
+      const page = await readPage(call, args, context);
       const { edges, receipt, session } = page;
-      const decoding = decodeAhead(model.shape, edges, { clock: context.clock, options });
+      const decoding = decodeAhead(model.shape, edges, { clock: context.clock, call });
       if (decoding) await decoding;
-      return toConnection(model.shape, { page, receipt }, { ...options, session });
+      return toConnection(model.shape, { page, receipt }, { call, session });
     }
     const readPlain = async () => {
-      const page = await readPage(options, args, context);
+      const page = await readPage(call, args, context);
       return { values: [page], sessions: [page.session] };
     };
-    const read = { context, info, models, options, readPlain };
+    const read = { context, info, models, call, readPlain };
     return readConnection(model, queryOf(args), request, read);
   };
 }

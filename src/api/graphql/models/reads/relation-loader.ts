@@ -6,9 +6,10 @@ import type { Model, ModelIndex } from '../../../../data/models/model.ts';
 import { forEachLimited } from '../../../../base/runtime/limiter.ts';
 import { memoize } from '../../../../base/runtime/memoize.ts';
 import type { IndexQuery } from '../../../../data/service/indexes/index-api.ts';
+import { withOptions } from '../../../../data/service/call.ts';
 import { joinTokens } from '../../../../data/service/join-tokens.ts';
 import { maxBatchSize } from '../../../../data/service/request/validation.ts';
-import type { ConsistencyOptions, Entry, Page } from '../../../../data/service/store.ts';
+import type { Call, Entry, Page } from '../../../../data/service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { recordSession } from '../../resolvers/sessions.ts';
 import { indexQuery } from '../queries/index-query.ts';
@@ -33,7 +34,9 @@ interface Source {
   readonly index?: string;
   /** Set for matches. */
   readonly field?: QueriedField;
-  readonly options: ConsistencyOptions;
+  readonly call: Call;
+  /** If true, keys need not be listed in the session token. See `KeyReadFlags.prefersUnlisted`. */
+  readonly isRelated: boolean;
   /** False in a subscription, which has no response to return a session token with. */
   readonly recordsSession: boolean;
 }
@@ -98,8 +101,9 @@ function createLoader<Item, Value>(
   return new DataLoader(loadBatch, { cache: false });
 }
 
-function groupKeyOf({ keyspace, index, options }: Source): string {
-  return `${keyspace} ${index} ${options.level} ${options.timeoutMs} ${options.maxStalenessMs} ${options.allowsDefaultBound}`;
+function groupKeyOf({ keyspace, index, call }: Source): string {
+  const { level, timeoutMs, maxStalenessMs } = call.options;
+  return `${keyspace} ${index} ${level} ${timeoutMs} ${maxStalenessMs} ${call.allowsDefaultBound}`;
 }
 
 /** Reads the items of all requests together. A failure becomes the value of each item. */
@@ -113,9 +117,9 @@ async function loadGroup<Item, Value>(
   if (!first) return { values: [], session: undefined };
   const items = group.length === 1 ? first.items : group.flatMap((request) => request.items);
   try {
-    const parentSessions = group.flatMap(({ options }) => options.session ?? []);
+    const parentSessions = group.flatMap(({ call }) => call.options.session ?? []);
     const before = await joinTokens(store, principal, parentSessions);
-    const source = { ...first, options: { ...first.options, session: before } };
+    const source = { ...first, call: withOptions(first.call, { session: before }) };
     const { values, sessions } = await readGroup(context, items, source);
     const session = (await joinTokens(store, principal, sessions)) ?? before;
     if (first.recordsSession) recordSession({ session }, before, context);
@@ -133,15 +137,15 @@ function chunksOf<T>(items: readonly T[]): (readonly T[])[] {
 }
 
 async function readPages(
-  { store, principal }: RequestContext,
+  { store }: RequestContext,
   all: readonly IndexQuery[],
-  { keyspace, index = '', options }: Source,
+  { keyspace, index = '', call }: Source,
 ): Promise<Many<Page>> {
   const values: Page[] = [];
   const sessions: string[] = [];
   // The store limits the pages in flight for each call, so the calls take turns.
   for (const queries of chunksOf(all)) {
-    const found = await store.findEach(principal, { keyspace, index, queries }, options);
+    const found = await store.scan(call, { kind: 'findEach', keyspace, index, queries });
     values.push(...found.pages);
     sessions.push(found.session);
   }
@@ -153,12 +157,12 @@ function readRelatedMatches(
   all: readonly IndexQuery[],
   source: Source,
 ): Promise<Many<Matches>> {
-  const { field, options } = source;
+  const { field, call, isRelated: prefersUnlisted } = source;
   if (!field) throw new Error('matches were requested without their field');
   const { target, definition, request, models, info } = field;
   const own = all.map((conditions) => indexQuery(target, definition, conditions));
   const readPlain = () => readPages(context, all, source);
-  return readMatches(own, request, { context, info, models, options, readPlain });
+  return readMatches(own, request, { context, info, models, call, prefersUnlisted, readPlain });
 }
 
 async function readEntries(
@@ -179,7 +183,7 @@ async function readEntries(
     const entry = found.get(key);
     // The store counted each value once, but the response repeats it for every parent.
     if (counted.has(key) && entry && !(entry instanceof Error))
-      countEntries(source.options.responseSize, entry);
+      countEntries(source.call.responseSize, entry);
     counted.add(key);
     return entry;
   });
@@ -191,17 +195,18 @@ async function readEntries(
  * fails before anything is read, and `getEach` separates the denied keys from the others.
  */
 async function readKeys(
-  { store, principal }: RequestContext,
+  { store }: RequestContext,
   keys: readonly string[],
-  { keyspace, options }: Source,
+  { keyspace, call, isRelated }: Source,
 ): Promise<GroupResult<Entry | undefined>> {
+  const request = { keyspace, keys, prefersUnlisted: isRelated };
   try {
-    const { entries, session } = await store.getMany(principal, { keyspace, keys }, options);
+    const { entries, session } = await store.read(call, { kind: 'getMany', ...request });
     return { values: entries, sessions: [session] };
   } catch (error) {
     if (!isDenial(error)) throw error;
   }
-  const results = await store.getEach(principal, { keyspace, keys }, options);
+  const results = await store.read(call, { kind: 'getEach', ...request });
   return {
     values: results.map((result) => {
       if (result instanceof Error) return isDenial(result) ? undefined : result;

@@ -4,7 +4,8 @@ import type { Model, Relation } from '../../../../data/models/model.ts';
 import { levels, type LevelName } from '../../../../data/metadata/levels.ts';
 import { readDirective } from '../../consistency-options.ts';
 import type { RequestContext } from '../../request-context.ts';
-import type { RecordOptions } from '../../../query-runner/record.ts';
+import type { RecordOrigin } from '../../../query-runner/record.ts';
+import type { Call, ConsistencyOptions } from '../../../../data/service/store.ts';
 
 export interface RelationField {
   readonly kind: Relation['kind'];
@@ -16,41 +17,42 @@ export interface RelationField {
 }
 
 /**
- * Returns the options for reading a relation. It inherits a level that the client named. If the client named none, each
- * model is read at its own default.
+ * Returns the call for reading a relation, with a whole timeout of its own. It inherits a level that the client named.
+ * If the client named none, each model is read at its own default.
  */
-export function relationOptions(parent: RecordOptions, field: RelationField): RecordOptions {
-  const { session, timeoutMs, responseSize, maxStalenessMs, allowsDefaultBound, refusesStale } =
-    parent;
-  const options = {
-    session,
-    timeoutMs,
-    responseSize,
-    allowsDefaultBound,
-    refusesStale,
-    bypassesCache: parent.bypassesCache,
-    horizon: parent.horizon,
-    isAbandoned: parent.isAbandoned,
-    prefersUnlisted: true,
-    isRelated: true,
-  };
-  if (field.level) return { ...options, level: field.level };
+export function relationCall(parent: RecordOrigin, field: RelationField): Call {
+  const { context, info } = field;
+  const { call } = parent;
+  // The outgoing tokens cover this mutation field and all earlier ones.
+  const written =
+    info.operation.operation === OperationTypeNode.MUTATION ? context.outgoing.sessions : [];
+  const session = written.length > 0 ? written.join(',') : parent.session;
+  const options = { session, timeoutMs: call.options.timeoutMs, ...levelOf(parent, field) };
+  return { ...call, caller: context.principal, options, waitedMs: 0 };
+}
+
+function levelOf(
+  parent: RecordOrigin,
+  field: RelationField,
+): Pick<ConsistencyOptions, 'level' | 'maxStalenessMs'> {
+  if (field.level) return { level: field.level };
+  const { level: named, maxStalenessMs } = parent.call.options;
   if (maxStalenessMs !== undefined) {
     const { minimumReadLevel = 'ONE' } = field.target.settings;
-    if (minimumReadLevel === 'ONE') return { ...options, level: parent.level, maxStalenessMs };
+    if (minimumReadLevel === 'ONE') return { level: named, maxStalenessMs };
     // The related model may forbid stale reads. A current result meets every bound.
-    const level = parent.level === 'ONE' ? undefined : parent.level;
-    return { ...options, level, maxStalenessMs: 0 };
+    return { level: named === 'ONE' ? undefined : named, maxStalenessMs: 0 };
   }
   const level = inheritedLevel(parent, field);
   if (level === 'LINEARIZABLE' && field.kind === 'hasMany') throw notLinearizable(field.info);
-  return { ...options, level };
+  return { level };
 }
 
 function inheritedLevel(
-  { level, isRelated }: RecordOptions,
+  { call, isRelated }: RecordOrigin,
   { context, info }: RelationField,
 ): LevelName | undefined {
+  const { level } = call.options;
   if (isRelated || info.operation.operation !== OperationTypeNode.MUTATION) return level;
   // The parent was written. A read at ONE could miss the operation's earlier writes.
   const readLevel = readDirective(info).read ?? context.preferences.read;

@@ -13,17 +13,20 @@ import {
   decodeAhead,
   toRecord,
   type ModelRecord,
-  type RecordOptions,
+  type RecordOrigin,
 } from '../../../query-runner/record.ts';
 import { pageArguments, requestParser, toConnection, type Models } from './connection.ts';
 import { toConditions, type Arguments } from './index-conditions.ts';
 import type { FieldResolvers } from './record-fields.ts';
 import { relationLoadersOf } from './relation-loader.ts';
-import { relationOptions } from './relation-options.ts';
+import { relationCall } from './relation-options.ts';
+import type { Call } from '../../../../data/service/store.ts';
 
 export interface RelatedRead {
   readonly context: RequestContext;
-  readonly options: RecordOptions;
+  readonly call: Call;
+  /** False for the entities that a federation router asks for. */
+  readonly isRelated: boolean;
   readonly recordsSession: boolean;
 }
 
@@ -52,14 +55,11 @@ export function relationResolvers(
       authorizeKeyspace(context.principal, target.name);
       const level = (args['consistency'] ?? undefined) as LevelName | undefined;
       const field = { kind, target, level, context, info };
-      const options = relationOptions(sharedOptions(parents), field);
-      const { operation } = info.operation;
-      // The outgoing tokens cover this mutation field and all earlier ones.
-      const written = operation === OperationTypeNode.MUTATION ? context.outgoing.sessions : [];
       const related = {
         context,
-        options: written.length > 0 ? { ...options, session: written.join(',') } : options,
-        recordsSession: operation !== OperationTypeNode.SUBSCRIPTION,
+        call: relationCall(sharedOrigin(parents), field),
+        isRelated: true,
+        recordsSession: info.operation.operation !== OperationTypeNode.SUBSCRIPTION,
       };
       return read(parents, args, related, info);
     });
@@ -68,9 +68,9 @@ export function relationResolvers(
 }
 
 /** The parents of a batch come from one root field by one path, and so from one read. */
-function sharedOptions(parents: readonly ModelRecord[]): RecordOptions {
-  const options = parents[0]?.options;
-  if (options && parents.every((parent) => parent.options === options)) return options;
+function sharedOrigin(parents: readonly ModelRecord[]): RecordOrigin {
+  const origin = parents[0]?.origin;
+  if (origin && parents.every((parent) => parent.origin === origin)) return origin;
   throw new Error('the parents of a relation were read with different options');
 }
 
@@ -115,21 +115,27 @@ function missingRecordError({ name, model }: BelongsTo, id: unknown): StoreError
 export async function loadRecords(
   { name: keyspace, shape }: Model,
   keys: readonly unknown[],
-  { context, options, recordsSession }: RelatedRead,
+  { context, call, isRelated, recordsSession }: RelatedRead,
 ): Promise<readonly (ModelRecord | Error | null)[]> {
   const items = keys.filter(isKey);
   if (items.length === 0) return keys.map(() => null);
   const { entries } = relationLoadersOf(context);
-  const { values, session } = await entries.load({ keyspace, items, options, recordsSession });
+  const { values, session } = await entries.load({
+    keyspace,
+    items,
+    call,
+    isRelated,
+    recordsSession,
+  });
   const found = values.flatMap((entry) => (!entry || entry instanceof Error ? [] : { entry }));
-  await decodeAhead(shape, found, { clock: context.clock, options });
-  const inherited = { ...options, session };
+  await decodeAhead(shape, found, { clock: context.clock, call });
+  const origin = { call, session, isRelated };
   let next = 0;
   return keys.map((key) => {
     if (next === items.length || key !== items[next]) return null;
     const entry = values[next++];
     if (entry instanceof Error) return entry;
-    return entry ? toRecord(shape, entry, inherited) : null;
+    return entry ? toRecord(shape, entry, origin) : null;
   });
 }
 
@@ -149,7 +155,7 @@ function hasMany(target: Model, index: string, models: Models): ReadRelation {
   if (!definition) throw new Error(`the model ${keyspace} has no index ${index}`);
   const indexed = indexArguments(target, definition).slice(1);
   const parse = requestParser({ model: target, indexed }, models);
-  return async (parents, args, { context, options, recordsSession }, info) => {
+  return async (parents, args, { context, call, isRelated, recordsSession }, info) => {
     const request = parse(args, context, info);
     const { equal = [], ...bounds } = toConditions(indexed, args);
     const shared = { ...bounds, ...pageArguments(args), ignoresSiblings: true };
@@ -157,7 +163,7 @@ function hasMany(target: Model, index: string, models: Models): ReadRelation {
       ...shared,
       equal: [JSON.stringify(entry.key), ...equal],
     }));
-    const source = { keyspace, index, items, options, recordsSession };
+    const source = { keyspace, index, items, call, isRelated, recordsSession };
     const { pages, matches } = relationLoadersOf(context);
     const { values, session } = await (request
       ? matches.load({ ...source, field: { target, definition, request, models, info } })
@@ -165,12 +171,12 @@ function hasMany(target: Model, index: string, models: Models): ReadRelation {
     const edges = values.flatMap((value) =>
       value instanceof Error ? [] : (('edges' in value ? value : value.page)?.edges ?? []),
     );
-    await decodeAhead(shape, edges, { clock: context.clock, options });
-    const inherited = { ...options, session };
+    await decodeAhead(shape, edges, { clock: context.clock, call });
+    const origin = { call, session, isRelated };
     return values.map((value) => {
       if (value instanceof Error) return value;
       const read = 'edges' in value ? { page: value, receipt: value.receipt } : value;
-      return toConnection(shape, read, inherited);
+      return toConnection(shape, read, origin);
     });
   };
 }

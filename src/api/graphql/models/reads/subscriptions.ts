@@ -18,7 +18,7 @@ import { checkLevel } from '../../../../security/quotas/allowed-levels.ts';
 import { revisionOf } from '../../../../data/service/entry.ts';
 import { keyspaceNotFound } from '../../../../data/metadata/keyspaces/keyspace-errors.ts';
 import type { PushedSchema } from '../../../../data/schemas/pushes/schema-records.ts';
-import type { ConsistencyOptions, Entry } from '../../../../data/service/store.ts';
+import type { Call, Entry } from '../../../../data/service/store.ts';
 import { mapMetered } from '../../execution/metered-events.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { EntryChangedEvent } from '../../resolvers/views.ts';
@@ -86,7 +86,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
     name,
     kind: 'changes',
     model: model.name,
-    async run({ level }, args, context, info) {
+    async run({ options: { level } }, args, context, info) {
       const { principal, account, clock } = context;
       const { allowedLevels } = account.quota;
       if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
@@ -107,7 +107,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
       }
       // The meter counts the values that the event's relations read.
       return mapMetered(events, context, (event, responseSize) =>
-        toModelEvent(event, { level, responseSize }, isShown),
+        toModelEvent(event, { caller: principal, options: { level }, responseSize }, isShown),
       );
     },
   };
@@ -157,16 +157,12 @@ function matchesAsShown(model: Model, entry: Entry, filter: () => Filter): boole
   return matches(filter(), toRow(model.shape, entry), () => undefined) !== false;
 }
 
-function toModelEvent(
-  event: ChangeEvent,
-  options: ConsistencyOptions,
-  isShown: (entry: Entry) => boolean,
-): object {
+function toModelEvent(event: ChangeEvent, call: Call, isShown: (entry: Entry) => boolean): object {
   if (event.__typename !== 'EntryChanged' && event.__typename !== 'EntryLeft') return event;
   if (event.__typename === 'EntryLeft') return { __typename: 'EntryLeft', event, id: event.key };
   const { entry } = event;
   if (!isShown(entry)) return { __typename: 'EntryLeft', event, id: entry.key };
-  if (entry.live.length > 0) return { __typename: 'EntryChanged', event, options };
+  if (entry.live.length > 0) return { __typename: 'EntryChanged', event, call };
   const revision = pastOf(entry.cell).size > 0 ? revisionOf(entry.cell) : null;
   return { __typename: 'EntryLeft', event, id: entry.key, revision };
 }
@@ -184,7 +180,7 @@ export function eventTypeResolver(
 
 interface ModelEvent {
   readonly event: EntryChangedEvent;
-  readonly options: ConsistencyOptions;
+  readonly call: Call;
 }
 
 // The feed signs cursors and sessions only when they are read.
@@ -198,9 +194,9 @@ const session = sourceOnly(({ event }: ModelEvent) => event.session);
 /** Decodes the record here, because a push may have changed the model since the subscription started. */
 export function changedResolvers(model: Model): FieldResolvers {
   const { names, shape } = model;
-  const record = sourceOnly(({ event, options }: ModelEvent) =>
+  const record = sourceOnly(({ event, call }: ModelEvent) =>
     toRecord(shape, event.entry, {
-      ...options,
+      call,
       get session() {
         return event.session;
       },

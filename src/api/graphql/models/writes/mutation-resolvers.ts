@@ -1,6 +1,8 @@
+import type { GraphQLResolveInfo } from 'graphql';
 import type { CompiledSchema } from '../../../../data/models/model.ts';
 import { rootFields } from '../../../../data/models/names.ts';
-import type { ConsistencyOptions } from '../../../../data/service/store.ts';
+import type { Call } from '../../../../data/service/store.ts';
+import { startsSession } from '../../consistency-options.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import type { RootField } from '../root-field.ts';
@@ -23,11 +25,11 @@ export function mutationResolvers({ models }: CompiledSchema): readonly RootFiel
     name: mutation.name,
     kind: mutation.action,
     model: mutation.model.name,
-    async run(options, args, context, info) {
+    async run(call, args, context, info) {
       const result = await (isTransaction(info)
-        ? transactionResult({ mutations, options, context, info })
-        : writeRecord(mutation, args, { options, context }));
-      return toPayload(mutation.model, result, options);
+        ? transactionResult({ mutations, call, context, info })
+        : writeRecord(mutation, args, { call, context, info }));
+      return toPayload(mutation.model, result, call);
     },
   }));
 }
@@ -35,14 +37,17 @@ export function mutationResolvers({ models }: CompiledSchema): readonly RootFiel
 function writeRecord(
   mutation: TypedMutation,
   args: MutationArguments,
-  { options, context }: { options: ConsistencyOptions; context: RequestContext },
+  { call, context, info }: { call: Call; context: RequestContext; info: GraphQLResolveInfo },
 ): Promise<RecordResult> {
-  const { store, principal } = context;
   const idempotencyKey = orUndefined(args.idempotencyKey);
   const generateId = (input: string, expectedId: string | undefined) =>
     newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input, expectedId });
-  const write = { ...planWrite(mutation, args, generateId), idempotencyKey };
-  const writing = store.write({ caller: principal, options }, write);
+  const write = {
+    ...planWrite(mutation, args, generateId),
+    idempotencyKey,
+    startsSession: startsSession(call, context, info),
+  };
+  const writing = context.store.write(call, write);
   if (!mutation.model.apiShape) return writing;
   return writing.catch((error: unknown) => {
     throw withInputNames(error, mutation.model, args.input);

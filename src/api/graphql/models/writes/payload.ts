@@ -1,7 +1,7 @@
 import type { Model } from '../../../../data/models/model.ts';
 import { besideRecord, payloadFields } from '../../../../data/models/names.ts';
 import { revisionOf } from '../../../../data/service/entry.ts';
-import type { ConsistencyOptions, EntryResult } from '../../../../data/service/store.ts';
+import type { Call, EntryResult } from '../../../../data/service/store.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { FieldResolvers } from '../reads/record-fields.ts';
 import { toRecord } from '../../../query-runner/record.ts';
@@ -11,7 +11,7 @@ export interface RecordResult extends EntryResult {
 }
 
 /** Returns the source object of a `TaskPayload`. */
-export function toPayload(model: Model, result: RecordResult, options: ConsistencyOptions): object {
+export function toPayload(model: Model, result: RecordResult, call: Call): object {
   const { entry, receipt, session } = result;
   return {
     id: entry.key,
@@ -22,7 +22,7 @@ export function toPayload(model: Model, result: RecordResult, options: Consisten
     get writeId() {
       return result.writeId;
     },
-    record: toRecord(model.shape, entry, options),
+    record: toRecord(model.shape, entry, { call, session: call.options.session }),
   };
 }
 

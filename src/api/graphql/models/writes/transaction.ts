@@ -1,6 +1,6 @@
 import { getArgumentValues, type FieldNode, type GraphQLResolveInfo } from 'graphql';
 import { badInput, StoreError } from '../../../../base/errors.ts';
-import type { ConsistencyOptions, TransactionWrite } from '../../../../data/service/store.ts';
+import type { Call, TransactionWrite } from '../../../../data/service/store.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
 import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
 import type { RequestContext } from '../../request-context.ts';
@@ -14,7 +14,7 @@ import { withInputNames } from './renamed-input.ts';
 export interface TransactionRequest {
   /** The tenant's typed mutations, by field name. */
   readonly mutations: ReadonlyMap<string, TypedMutation>;
-  readonly options: ConsistencyOptions;
+  readonly call: Call;
   readonly context: RequestContext;
   readonly info: GraphQLResolveInfo;
 }
@@ -44,12 +44,12 @@ export async function transactionResult(request: TransactionRequest): Promise<Re
 async function runTransaction(
   request: TransactionRequest,
 ): Promise<ReadonlyMap<string, RecordResult>> {
-  const { context, info, options } = request;
+  const { context, info, call } = request;
   const idempotencyKey = transactionIdempotencyKey(info);
   const steps = planSteps(request, idempotencyKey);
   const args = { checks: [], writes: steps.map(({ write }) => write), idempotencyKey };
   const { entries, receipt, session, writeId } = await context.store
-    .transact(context.principal, args, linearizable(options))
+    .write(linearizable(call), { kind: 'transact', ...args })
     .catch((error: unknown) => {
       throw error instanceof StoreError ? withFailedStep(error, steps) : error;
     });
