@@ -19,18 +19,27 @@ afterAll(() => {
     else Reflect.deleteProperty(globalThis, name);
 });
 
-const refuse = (code, outcome, message, path?) => () =>
-  Response.json({ errors: [{ message, path, extensions: { code, outcome } }] });
+const refuse = (code, outcome, message, path?, explanation?) => () =>
+  Response.json({ errors: [{ message, path, extensions: { code, outcome, explanation } }] });
 const tooFew = 'keyspace "a": not enough replicas are reachable.';
-const noQuorum = (outcome, start) => refuse('QUORUM_UNAVAILABLE', outcome, `${start} ${tooFew}`);
+const noQuorum = (outcome, step, start = '') =>
+  refuse(
+    'QUORUM_UNAVAILABLE',
+    outcome,
+    `${start}${step} ${tooFew}`,
+    undefined,
+    `${start}Not enough replicas are reachable.`,
+  );
+const unexplained = refuse('QUORUM_UNAVAILABLE', 'NONE', `Cannot write to ${tooFew}`);
 
 test.each([
   ['a failed read', noQuorum('NONE', 'Cannot read from'), false, /^Not enough replicas/],
   ['a failed scan', noQuorum('NONE', 'Cannot read a range from'), false, /^Not enough replicas/],
   ['a failed write', noQuorum('NONE', 'Cannot write to'), false, /^Not enough replicas/],
+  ['a failed write at an older gateway', unexplained, false, /^Cannot write to keyspace/],
   ['a slow read', refuse('READ_TIMEOUT', 'NONE', 'Read timed out.'), false, /^Too few replicas/],
   ['a denial', refuse('FORBIDDEN', 'NONE', 'Denied.', ['put']), false, /^Denied/],
-  ['an interruption', noQuorum('UNKNOWN', 'Stopped. Cannot read from'), true, /^Stopped\. Not/],
+  ['an interruption', noQuorum('UNKNOWN', 'Cannot read from', 'Stopped. '), true, /^Stopped\. Not/],
   ['a lost lease', refuse('CONTENDED', 'UNKNOWN', 'Replaced.'), true, /^Replaced/],
   ['missing acknowledgments', refuse('WRITE_UNCERTAIN', 'UNKNOWN', '1 of 2.'), true, /^1 of 2/],
   ['a bug', refuse('INTERNAL_SERVER_ERROR', 'UNKNOWN', 'Unexpected.'), true, /^Unexpected/],

@@ -286,7 +286,8 @@ browserTest.each(failingActions)(
     await intercept(page, 'mutation', (route) => {
       if (route.request().postDataJSON().variables.dryRun) return route.fallback();
       const message = 'Cannot read from keyspace "a": too few replicas.';
-      return route.fulfill({ json: { errors: [{ message, extensions }] } });
+      const error = { message, extensions: { ...extensions, explanation: 'Too few replicas.' } };
+      return route.fulfill({ json: { errors: [error] } });
     });
     if (input.length > 0) await page.getByLabel(input[0], { exact: true }).fill(input[1]);
     const submit = async (names, title) => {

@@ -73,12 +73,10 @@ export function describeFailure(error: ActionError): Failure {
     : { title: `Could not ${action}.`, reason, check: undefined };
 }
 
-/** The gateway names the step that failed. That is often a read, which precedes many writes. */
+/** A message names the step that failed. That is often a read, which precedes many writes. */
 function withoutStep(error: RequestError): string {
   if (error.code === 'READ_TIMEOUT' && !isUncertain(error))
     return 'Too few replicas responded in time.';
-  return error.message.replace(
-    /Cannot (?:read (?:a range )?from|write to) keyspace "[^"]*": (.)/,
-    (_, first: string) => first.toUpperCase(),
-  );
+  const { explanation } = error.details;
+  return typeof explanation === 'string' ? explanation : error.message;
 }

@@ -190,6 +190,8 @@ export type BatchItemResult =
       readonly writeId?: string;
       /** Set if the message has the size of a merged document, which only a reader of the key may learn. */
       readonly givesDocumentSize?: true;
+      /** The end of the message, which a USER may see even if the rest is hidden. */
+      readonly advice?: string;
     };
 export interface PutManyResult {
   readonly results: readonly BatchItemResult[];

@@ -2,7 +2,6 @@ import { emptyCell } from '../../replication/causality/cell.ts';
 import { StoreError, withoutStack } from '../../base/errors.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import type { ClientReceipt, Entry } from '../../data/service/store.ts';
-import { cutOffAdvice } from '../../data/service/write/writer.ts';
 
 /** Returns the entry of a key that was never written. A user sees this for every key that a rule on values hides. */
 export function absentEntry({ keyspace, key }: Pick<Entry, 'keyspace' | 'key'>): Entry {
@@ -48,7 +47,7 @@ const publicDetails = new Set([
     'allowed',
   ],
   ...['required', 'alive', 'received', 'acknowledged', 'unseen', 'region'],
-  ...['outcome', 'retryable', 'retryAfterMs'],
+  ...['outcome', 'retryable', 'retryAfterMs', 'advice'],
 ]);
 
 /**
@@ -66,7 +65,7 @@ export function redactError(
   const { writeId } = details;
   if (typeof writeId === 'string') kept.push(['writeId', issueWriteId(writeId)]);
   if (existingKey !== undefined) kept.push(['existingKey', existingKey]);
-  const message = code in publicMessages ? redactMessage(error) : error.phrase;
+  const message = publicMessage(code, details['advice']) ?? error.phrase;
   return withoutStack(() => new StoreError(code, message, Object.fromEntries(kept)));
 }
 
@@ -79,9 +78,8 @@ const publicMessages: Readonly<Record<string, string>> = {
     'The key has too many concurrent versions. Read the key, merge its siblings, and put the result with the returned context.',
 };
 
-export function redactMessage({ code, message }: { code: string; message: string }): string {
+/** Returns undefined if a user may see the error's own message. */
+export function publicMessage(code: string, advice: unknown): string | undefined {
   const replacement = publicMessages[code];
-  if (replacement === undefined) return message;
-  const advice = Object.values(cutOffAdvice).find((text) => message.endsWith(text));
-  return advice === undefined ? replacement : `${replacement} ${advice}`;
+  return replacement && typeof advice === 'string' ? `${replacement} ${advice}` : replacement;
 }

@@ -119,7 +119,7 @@ export function failedItem(
   error: StoreError,
 ): Extract<BatchItemResult, { error: unknown }> {
   const { code, outcome, details } = error;
-  const { writeId, givesDocumentSize, fields } = details;
+  const { writeId, givesDocumentSize, fields, advice } = details;
   return {
     key,
     error: {
@@ -130,6 +130,7 @@ export function failedItem(
     },
     ...(typeof writeId === 'string' ? { writeId } : {}),
     ...(givesDocumentSize === true ? { givesDocumentSize } : {}),
+    ...(typeof advice === 'string' ? { advice } : {}),
   };
 }
 

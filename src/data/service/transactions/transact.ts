@@ -1,6 +1,6 @@
 import { uncertainName } from '../../../replication/causality/write-id.ts';
 import { combineReceipts } from '../../../replication/coordinator/receipt.ts';
-import { StoreError } from '../../../base/errors.ts';
+import { phrase, StoreError } from '../../../base/errors.ts';
 import { mapInSlices } from '../../../base/runtime/time-slices.ts';
 import { inTurn } from '../records/validation-turns.ts';
 import { withLevel } from '../request/request-plan.ts';
@@ -38,7 +38,7 @@ export async function transact(
     // `resolveWrite` needs the key that the write ID is signed for.
     if (!(error instanceof StoreError) || !('writeId' in error.details)) throw error;
     const details = { ...error.details, keyspace: first?.keyspace, key: first?.key };
-    throw new StoreError(error.code, error.message, details);
+    throw new StoreError(error.code, error.phrase, details);
   });
   const { clock } = deps.coordinator;
   const nowMs = clock.nowMs();
@@ -86,7 +86,7 @@ async function runOnSeveralKeys(
 function withAdvice(error: unknown, atUs: number): unknown {
   const writeId = error instanceof StoreError && error.details['writeId'];
   if (!(error instanceof StoreError) || typeof writeId !== 'string') return error;
-  const message = `${error.message} Retry it if it has an idempotencyKey, or call resolveWrite(keyspace, key, writeId) to determine the outcome.`;
+  const message = phrase`${error.phrase} Retry it if it has an idempotencyKey, or call resolveWrite(keyspace, key, writeId) to determine the outcome.`;
   const details = { ...error.details, writeId: uncertainName(writeId, { atUs }) };
   return new StoreError(error.code, message, details);
 }

@@ -212,10 +212,13 @@ function readLevelFor(
 
 /** Returns the error for a batch in which every deletion failed. An unknown outcome takes precedence. */
 function batchError(failed: readonly BatchItemResult[]): StoreError | undefined {
-  const errors = failed.flatMap((item) => ('error' in item ? [item.error] : []));
-  const uncertain = errors.find(({ outcome }) => outcome === 'UNKNOWN');
-  const error = uncertain ?? errors[0];
+  const items = failed.filter((item) => 'error' in item);
+  const uncertain = items.find(({ error }) => error.outcome === 'UNKNOWN');
+  const { error, advice } = uncertain ?? items[0] ?? {};
   // Repeating a deletion is harmless, so it is retryable despite the unknown outcome.
-  const details = uncertain ? { outcome: 'UNKNOWN', retryable: true } : {};
+  const details = {
+    ...(uncertain && { outcome: 'UNKNOWN', retryable: true }),
+    ...(advice && { advice }),
+  };
   return error && new StoreError(error.code as StoreError['code'], error.message, details);
 }

@@ -181,7 +181,7 @@ export function withUnknownOutcome(error: unknown, writeId: string): unknown {
   if (!isRetryable) return error;
   const retryAfterMs = error.details['retryAfterMs'] ?? 1_000;
   const details = { ...error.details, writeId, retryAfterMs, retryable: true, outcome: 'UNKNOWN' };
-  return new StoreError(error.code, error.message, details);
+  return new StoreError(error.code, error.phrase, details);
 }
 
 function notConsensusWriteError(): StoreError {

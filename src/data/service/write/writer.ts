@@ -44,7 +44,7 @@ async function writeByRoute(deps: WriterDeps, write: PreparedWrite): Promise<App
 }
 
 /** Says nothing about replicas or stored values, so a USER may see it. */
-export const cutOffAdvice = {
+const cutOffAdvice = {
   chosenId:
     'Creating a record with a chosen ID needs a majority across all regions at every level. Omit the ID to create it in this region.',
   rules:

@@ -19,7 +19,7 @@ import type {
   WriteRef,
 } from '../../../data/service/store.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
-import { redactError, redactMessage, redactReceipt } from '../redact.ts';
+import { publicMessage, redactError, redactReceipt } from '../redact.ts';
 import { userTransactionId } from '../transaction-id.ts';
 import { withVisibleMembers } from '../visible-members.ts';
 import type { Written } from './write-keys.ts';
@@ -102,7 +102,8 @@ export class Responses {
     if ('result' in item)
       return { key, result: this.write({ result: item.result, entry: item.result.entry }) };
     const { code, outcome, fields } = item.error;
-    const error = { code, message: redactMessage(item.error), outcome, ...(fields && { fields }) };
+    const message = publicMessage(code, item.advice) ?? item.error.message;
+    const error = { code, message, outcome, ...(fields && { fields }) };
     const { writeId } = item;
     return { key, error, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
   }

@@ -166,9 +166,9 @@ export class RequestScope implements StoreScope {
     if (!this.#isConcealed) return error;
     const redacted = redactError(error, (writeId) => writeId);
     if (!(redacted instanceof StoreError)) return redacted;
-    const { code, message, details } = redacted;
+    const { code, phrase, details } = redacted;
     const kept = Object.entries(details).filter(([name]) => !concealedDetails.includes(name));
-    const text = code === 'UNIQUE_VIOLATION' ? concealedViolation : message;
+    const text = code === 'UNIQUE_VIOLATION' ? concealedViolation : phrase;
     return new StoreError(code, text, Object.fromEntries(kept));
   }
 }

@@ -1,5 +1,5 @@
 import { getArgumentValues, type FieldNode, type GraphQLResolveInfo } from 'graphql';
-import { badInput, StoreError } from '../../../../base/errors.ts';
+import { badInput, phrase, StoreError } from '../../../../base/errors.ts';
 import type { Call, TransactionWrite } from '../../../../data/service/store.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
 import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
@@ -131,7 +131,7 @@ function withFailedStep(error: StoreError, steps: readonly Step[]): StoreError {
   return fieldError(weak.alias, new StoreError(code, message, details));
 }
 
-function fieldError(alias: string, { code, message, details }: StoreError): StoreError {
-  const text = `The transaction failed at field "${alias}", and wrote nothing. ${message}`;
+function fieldError(alias: string, { code, phrase: cause, details }: StoreError): StoreError {
+  const text = phrase`The transaction failed at field "${alias}", and wrote nothing. ${cause}`;
   return new StoreError(code, text, { ...details, failedField: alias });
 }
