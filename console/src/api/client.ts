@@ -23,7 +23,7 @@ export class RequestError extends Error {
   }
 }
 
-/** Returns what is wrong with an input, without the location that the message starts with. An older gateway sends only the message. */
+/** Returns the message without the location or index that the details give. An older gateway sends only the message. */
 export function problemOf({ message, details: { problem } }: RequestError): string {
   return typeof problem === 'string' ? problem : message;
 }

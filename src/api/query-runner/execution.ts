@@ -30,7 +30,7 @@ import type { ScanBudget } from './budget.ts';
 import { lengthOf, meterOf, type Batch, type QueryReads } from './reads.ts';
 import { toRow } from './rows.ts';
 import { OpenScan } from './scan.ts';
-import { isStop, mapUntilStop, outOfMemory, outOfRecords, withAdvice, type Stop } from './stops.ts';
+import { isStop, mapUntilStop, outOfMemory, outOfRecords, type Stop } from './stops.ts';
 
 export interface PlanReport {
   readonly model: string;
@@ -184,9 +184,8 @@ export class Execution {
           : outOfRecords;
         if (outcome === 'tooLarge') break;
         if (!outcome) continue;
-        return report.advice
-          ? withAdvice(outcome, `Add ${report.advice} to ${model.name}.`)
-          : outcome;
+        if (outcome.stop === 'index' || !report.advice) return outcome;
+        return { ...outcome, missingIndex: { model: model.name, directive: report.advice } };
       }
     }
     return undefined;

@@ -30,7 +30,6 @@ import {
   isStop,
   outOfMemory,
   outOfRecords,
-  withAdvice,
   type Exhausted,
   type IndexUnavailable,
   type Stop,
@@ -321,10 +320,8 @@ function startSummary(
     if (groups < 2) return undefined;
     budget.spend(groups - 1);
     if (budget.left >= 0) return undefined;
-    return withAdvice(
-      outOfRecords,
-      'A record counts once for each of its groups, so narrow "where".',
-    );
+    const advice = 'A record counts once for each of its groups, so narrow "where".';
+    return { ...outOfRecords, advice };
   });
   const isCount = request.aggregates.length === 0 && !request.groupBy;
   if (!isCount || scans.some(({ isExact }) => !isExact)) return { task: all, summarizer };
@@ -344,22 +341,26 @@ function startSummary(
 function limitError(
   { maxScannedRecords, memory }: QueryRunnerDeps & Pick<Run, 'memory'>,
   { name }: Model,
-  { stop: resource, advice }: Exhausted,
+  { stop: resource, advice, missingIndex }: Exhausted,
   unavailable: readonly IndexUnavailable[],
 ): StoreError {
   const limit = resource === 'records' ? maxScannedRecords : memory.maxBytes;
-  const problem =
+  const excess =
     resource === 'records'
       ? `would examine too many records (limit ${limit} for one operation)`
       : `would hold too much data (limit ${limit} bytes)`;
   const remedies = [
     ...unavailable.map(({ model, index }) => `Index "${index}" of ${model} is not available now.`),
-    ...advice,
+    ...(advice ? [advice] : []),
   ];
-  const remedy =
-    remedies.join(' ') ||
-    'Fewer records must match. Add a condition on an indexed field, or split the query into ranges.';
-  return new StoreError('LIMIT_EXCEEDED', `The query of ${name} ${problem}. ${remedy}`, {
+  if (remedies.length === 0 && !missingIndex)
+    remedies.push(
+      'Fewer records must match. Add a condition on an indexed field, or split the query into ranges.',
+    );
+  const problem = [`The query of ${name} ${excess}.`, ...remedies].join(' ');
+  const addition = missingIndex ? ` Add ${missingIndex.directive} to ${missingIndex.model}.` : '';
+  return new StoreError('LIMIT_EXCEEDED', problem + addition, {
+    ...(missingIndex && { problem, missingIndex }),
     keyspace: name,
     limit,
     retryable: unavailable.length > 0,

@@ -6,8 +6,10 @@ export type Stop = Exhausted | IndexUnavailable;
 /** Ends the reads of a field. It becomes a short page or LIMIT_EXCEEDED. */
 export interface Exhausted {
   readonly stop: 'records' | 'memory';
-  /** Sentences that name a remedy, such as an index to add. */
-  readonly advice: readonly string[];
+  /** A sentence that names a remedy. */
+  readonly advice?: string;
+  /** The `@index` directive that would help, and the model to add it to. */
+  readonly missingIndex?: { readonly model: string; readonly directive: string };
 }
 
 /** An index that cannot be read now. The query starts again without it. */
@@ -17,16 +19,11 @@ export interface IndexUnavailable {
   readonly index: string;
 }
 
-export const outOfRecords: Exhausted = { stop: 'records', advice: [] };
-export const outOfMemory: Exhausted = { stop: 'memory', advice: [] };
+export const outOfRecords: Exhausted = { stop: 'records' };
+export const outOfMemory: Exhausted = { stop: 'memory' };
 
 export function isStop(outcome: object | undefined): outcome is Stop {
   return outcome !== undefined && 'stop' in outcome;
-}
-
-export function withAdvice(stop: Stop, sentence: string): Stop {
-  if (stop.stop === 'index' || stop.advice.includes(sentence)) return stop;
-  return { ...stop, advice: [...stop.advice, sentence] };
 }
 
 /** Like `mapInSlices`, but ends at the first stop, and returns that. */

@@ -258,6 +258,10 @@ describe('limits', () => {
         `LIMIT_EXCEEDED: The query of Task would examine too many records (limit 100 for one operation). Add @index(${fields}) to Task.`;
       const bySize = message('name: "bySize", fields: ["size"]');
       expect(await failureOf(count(rare, low))).toBe(bySize);
+      const { problem, missingIndex } = await count(rare, low).catch(({ details }) => details);
+      expect(
+        `LIMIT_EXCEEDED: ${problem} Add ${missingIndex.directive} to ${missingIndex.model}.`,
+      ).toBe(bySize);
       expect(await failureOf(page(rare, { offset: 3 }, low))).toBe(bySize);
       expect(await failureOf(page({ order: 'size' }, {}, low))).toBe(bySize);
       expect(await count(rare, { maxScannedRecords: 300 })).toBe(5);
