@@ -3,6 +3,27 @@ import js from '@eslint/js';
 import graphql from '@graphql-eslint/eslint-plugin';
 import tseslint from 'typescript-eslint';
 
+/** Selects a variable or property that holds the text of an error. */
+const message = ['name', 'property.name', 'expression.property.name']
+  .map((path) => `[${path}=/^(message|problem|reason|hint)$/]`)
+  .join(', ');
+const searches =
+  'includes|startsWith|endsWith|indexOf|search|match|matchAll|replace|replaceAll|split';
+
+/** The files that read the messages of other programs, which offer nothing better. */
+const readersOfOtherMessages = [
+  // graphql-js
+  'packages/client/src/keys/older-gateway.ts',
+  'src/api/compiler/parse-source.ts',
+  'src/api/graphql/{documents/documents,mask-errors,variable-errors}.ts',
+  'src/app/cli/client/graphql-client.ts',
+  // Apollo Client, Node.js, RE2 and Postgres
+  'packages/client/src/links/resume-policy.ts',
+  'src/app/cli/args.ts',
+  'src/data/models/validation/pattern.ts',
+  'src/replication/replica/postgres/{connection/session,inspect}.ts',
+];
+
 /** Style rules. test/tidy.test.ts checks the layers and banned imports. */
 export default defineConfig(
   globalIgnores(['**/dist/', 'coverage/', '**/.quorate/', '**/*.generated.ts']),
@@ -53,6 +74,24 @@ export default defineConfig(
       '@typescript-eslint/max-params': ['error', { max: 4 }],
       complexity: ['error', 15],
       'max-depth': ['error', 4],
+    },
+  },
+  {
+    files: ['src/**/*.ts', 'packages/*/src/**/*.ts', 'console/src/**/*.{ts,tsx}'],
+    ignores: readersOfOtherMessages,
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        ...[
+          // Splitting a message into lines does not depend on its words.
+          `CallExpression[callee.property.name=/^(${searches})$/]:not([arguments.0.value='\n']) > .callee > .object:matches(${message})`,
+          `CallExpression[callee.property.name=/^(test|exec)$/] > .arguments:matches(${message})`,
+        ].map((selector) => ({
+          selector,
+          message:
+            "The wording of a message can change. Put the value in the error's details, or mark it: see Phrase in src/base/errors.ts.",
+        })),
+      ],
     },
   },
   {
