@@ -3,21 +3,10 @@ import { throughYogaFiles } from './test/support/jest/suites.js';
 
 const hasSlowTests = ['slow', 'full'].includes(process.env.QUORATE_TEST_SUITE);
 
-/** Tests run as ES modules. swc strips their types without checking them. */
+/** Tests run as ES modules. Node strips their types without checking them. */
 const project = {
   testMatch: ['<rootDir>/test/**/*.test.ts'],
-  extensionsToTreatAsEsm: ['.ts'],
-  transform: {
-    '\\.ts$': [
-      '@swc/jest',
-      {
-        swcrc: false,
-        jsc: { parser: { syntax: 'typescript' }, target: 'es2024' },
-        module: { type: 'es6' },
-      },
-    ],
-  },
-  moduleNameMapper: { '^fast-check$': '<rootDir>/test/support/jest/seeded-fast-check.ts' },
+  transform: {},
   setupFilesAfterEnv: ['<rootDir>/test/support/jest/seed-randomness.ts'],
   testRunner: '<rootDir>/test/support/jest/runner.js',
   testEnvironment: '<rootDir>/test/support/jest/environment.js',

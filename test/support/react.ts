@@ -9,6 +9,10 @@ Object.assign(globalThis, { window, document: window.document });
 const { createRoot } = await import('react-dom/client');
 const { flushSync } = await import('react-dom');
 
+const roots = new Set<{ unmount(): void }>();
+// Jest's runner removes the DOM after each file, so nothing may render later. Other programs keep it.
+globalThis.jestGlobals?.afterAll(() => roots.forEach((root) => root.unmount()));
+
 /** A mounted hook, with its latest result and all earlier results. */
 export interface MountedHook<T> {
   readonly now: T;
@@ -26,6 +30,7 @@ export function renderHook<T>(client: ApolloClient, hook: () => T): MountedHook<
     return null;
   };
   const root = createRoot(window.document.createElement('div') as never);
+  roots.add(root);
   const rerender = (): void => {
     const children = createElement(Component);
     const page = createElement(ApolloProvider, { client, children });

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { LocalCluster, ReplicaSpec } from '../../src/app/local-cluster/cluster.ts';
 import { queryOnce } from './query-once.ts';
 
-/** Set by jest/runner.js and jest/environment.js. */
+/** Set by jest/runner.js. */
 declare const sharedServerUrls: () => Promise<readonly string[]>;
 
 const prefix = 'shared_test_';

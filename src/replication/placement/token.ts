@@ -1,7 +1,6 @@
 /** A position on the ring: an unsigned 32-bit integer. */
 export type Token = number;
 
-/** Global lookups are slow in Jest's sandbox and would cost more than the multiplication. */
 const { imul } = Math;
 
 export const RING_SIZE = 2 ** 32;

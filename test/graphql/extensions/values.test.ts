@@ -1,10 +1,22 @@
 import { createRequire } from 'node:module';
-import { describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { GraphQLScalarType } from 'graphql';
 import { useExtendedEdge } from './extended-edge.ts';
 
-let otherGraphql;
-jest.isolateModules(() => void (otherGraphql = createRequire(import.meta.url)('graphql')));
+/** Loads a second copy of graphql, as an extension with its own node_modules would. */
+function loadOtherGraphql() {
+  const require = createRequire(import.meta.url);
+  const loaded = { ...require.cache };
+  for (const path of Object.keys(loaded))
+    if (path.includes('/node_modules/graphql/')) Reflect.deleteProperty(require.cache, path);
+  try {
+    return require('graphql');
+  } finally {
+    Object.assign(require.cache, loaded);
+  }
+}
+
+const otherGraphql = loadOtherGraphql();
 const Upper = new otherGraphql.GraphQLScalarType({
   name: 'Upper',
   serialize: (value) => value.toUpperCase(),

@@ -1,21 +1,10 @@
-import { runInContext } from 'node:vm';
-import { TestEnvironment } from 'jest-environment-node';
-import { sharedServerUrls } from './shared-servers.js';
+import { ModuleMocker } from 'jest-mock';
 
-const builtIns =
-  'Array BigInt Boolean Error JSON Map Math Number Object Promise Set String Symbol WeakMap'.split(
-    ' ',
-  );
-
-/**
- * Jest's Node environment with built-in globals bound once. The sandbox intercepts every global
- * lookup, which slows down the simulator and the property tests.
- */
-export default class QuickEnvironment extends TestEnvironment {
-  /** @override */
-  async setup() {
-    await super.setup();
-    this.global.sharedServerUrls = sharedServerUrls;
-    if (this.context) runInContext(`const { ${builtIns.join()} } = globalThis;`, this.context);
-  }
+/** An empty test environment. runner.js runs tests in the worker's own context, so Jest need not create one. */
+export default class NoEnvironment {
+  global = {};
+  moduleMocker = new ModuleMocker(globalThis);
+  getVmContext = () => null;
+  setup = () => undefined;
+  teardown = () => undefined;
 }

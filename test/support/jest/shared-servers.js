@@ -7,7 +7,7 @@ let urls;
 
 /**
  * Resolves to the URLs of three Postgres servers that belong to this Jest worker, and starts them on first use. The
- * test environment passes this function into each test file, because modules inside a file's sandbox do not outlive it.
+ * runner makes this function a global.
  */
 export function sharedServerUrls() {
   return (urls ??= startHost());
