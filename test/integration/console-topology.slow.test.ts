@@ -17,6 +17,7 @@ import {
 } from '../support/browser.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { addresses, send } from '../support/edge.ts';
+import { compileCache } from '../support/jest/compile-cache.js';
 import { eventually } from '../support/store.ts';
 import { generousTimeouts } from '../support/timeouts.ts';
 
@@ -132,7 +133,12 @@ async function runSnippet(code, secret) {
   const [program, ...args] = code.startsWith('import')
     ? [process.execPath, '--input-type=module', '--eval', script]
     : ['sh', '-ec', `npx() { shift; "$NODE" src/main.ts "$@"; }\n${code}`];
-  const env = { PATH: process.env.PATH, NODE: process.execPath, QUORATE_API_KEY: secret };
+  const env = {
+    PATH: process.env.PATH,
+    NODE: process.execPath,
+    NODE_COMPILE_CACHE: compileCache,
+    QUORATE_API_KEY: secret,
+  };
   return (await promisify(execFile)(program, args, { cwd: fileURLToPath(root), env })).stdout;
 }
 
