@@ -54,23 +54,23 @@ const instructions: Record<string, (image: Image, text: string, build: Build) =>
   },
   COPY(image, text, { context, stages }) {
     const [stage, names, target] = parse(/^(?:--from=(\w+) )?(?!-)([\w./ -]+) ([\w./-]+)$/, text);
-    const isIncluded = stage === undefined ? readIgnoreFile(context) : () => true;
+    const isIncluded = stage === undefined ? readIgnoreFile(context) : undefined;
     for (const name of names.split(' ')) {
       const source = join(
         stage === undefined ? context : stages.get(stage).root,
         resolve('/', name),
       );
-      if (!existsSync(source) || !isIncluded(source))
+      if (!existsSync(source) || isIncluded?.(source) === false)
         throw new Error(`${name} is missing or ignored.`);
       const isIntoFolder = /(^\.|\/)$/.test(target) && !statSync(source).isDirectory();
       const copy = pathIn(image, isIntoFolder ? join(target, basename(name)) : target);
       cpSync(source, copy, { recursive: true, verbatimSymlinks: true, filter: isIncluded });
     }
   },
-  async RUN(image, text, { folder }) {
+  async RUN(image, text) {
     if (/[\s=<>'"]\/|\.\.|~/.test(` ${text}`) || /^[-[]/.test(text))
       throw new Error('Only a shell command without flags and with paths inside WORKDIR can run.');
-    const program = launch(image, ['sh', '-c', text], npmSettings(folder));
+    const program = launch(image, ['sh', '-c', text], npmSettings());
     if ((await program.ended) !== 0) throw new Error(program.output());
   },
   USER(image, text) {
@@ -152,14 +152,15 @@ function readIgnoreFile(context: string): (path: string) => boolean {
     !patterns.some((pattern) => matchesGlob(relative(context, path), `${pattern}{,/**}`));
 }
 
-/** The variables with which npm reaches this machine's registry. */
-function npmSettings(folder: string): object {
+/** The variables with which npm reaches this machine's registry, and the packages that it has already downloaded. */
+function npmSettings(): object {
   const network =
-    /^(npm_config_(registry|userconfig|cafile)|(https?|no)_proxy|NODE_EXTRA_CA_CERTS)$/i;
+    /^(npm_config_(registry|userconfig|cafile|cache)|(https?|no)_proxy|NODE_EXTRA_CA_CERTS)$/i;
   return {
     npm_config_userconfig: join(homedir(), '.npmrc'),
+    npm_config_cache: join(homedir(), '.npm'),
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => network.test(name))),
-    npm_config_cache: join(folder, 'npm-cache'),
+    npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
   };
