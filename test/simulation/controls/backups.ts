@@ -1,5 +1,6 @@
 import type { Barrier, CellSource } from '../../../src/replication/replica/barrier.ts';
 import type { Replica } from '../../../src/replication/replica/replica.ts';
+import { commitAfterCut } from '../scripts/backups.ts';
 import { recordKeyspace } from '../workloads/transactions/faults.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -56,6 +57,7 @@ export const backupControls: readonly Control[] = [
   {
     name: 'a backup of unique names resolves intents with the live transaction records',
     scenario: 'unique-names-backups',
+    script: commitAfterCut,
     violation: /^(wrong state|(lasting )?duplicate name):.* backup/,
     defects: liveRecords,
   },

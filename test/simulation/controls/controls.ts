@@ -10,6 +10,7 @@ import {
   replacedByLostProposal,
 } from '../scripts/paxos.ts';
 import type { Script } from '../scripts/stage.ts';
+import { commitOutOfOrder, secondSubscriber } from '../scripts/feeds.ts';
 import type { Process } from '../world/process.ts';
 import { lateMint, mintOnNewDisk } from '../scripts/minting.ts';
 import { fencedWriteReturns, readDuringResolution } from '../scripts/resolving.ts';
@@ -456,6 +457,7 @@ export const controls: readonly Control[] = [
   {
     name: 'the log is read past the oldest running transaction',
     scenario: 'changes-of-keys',
+    script: commitOutOfOrder,
     defects: () => ({ log: readingPastTheOldestRunning }),
   },
   {
@@ -466,6 +468,7 @@ export const controls: readonly Control[] = [
   {
     name: 'what was not followed at the first read of a log is never sent',
     scenario: 'changes-of-keys',
+    script: secondSubscriber,
     defects: () => ({ log: withFirstKeyFilter }),
   },
   {

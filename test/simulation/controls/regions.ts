@@ -2,6 +2,11 @@ import type { AssembledStore } from '../../../src/app/assembly/store.ts';
 import type { RegionQuorums } from '../../../src/replication/coordinator/region-quorum.ts';
 import { signSession, verifySession } from '../../../src/data/service/sessions/session-token.ts';
 import type { Store } from '../../../src/data/service/store.ts';
+import {
+  globalWriteOnOneReplica,
+  localWriteOnOneReplica,
+  sessionChangesRegion,
+} from '../scripts/regions.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';
@@ -42,6 +47,7 @@ export const regionControls: readonly Control[] = [
   {
     name: 'a local quorum counts a far replica',
     scenario: 'regions',
+    script: localWriteOnOneReplica,
     violation: /^LOCAL_QUORUM: /,
     defects: withQuorums(({ local, each, home }) => {
       const far = each.flatMap(({ region, replicas }) => (region === home ? [] : replicas));
@@ -53,12 +59,14 @@ export const regionControls: readonly Control[] = [
   {
     name: 'EACH_QUORUM accepts a plain majority',
     scenario: 'regions',
+    script: globalWriteOnOneReplica,
     violation: /^(LOCAL|EACH)_QUORUM: /,
     defects: withQuorums(() => ({ each: [] })),
   },
   {
     name: 'a session forgets its region',
     scenario: 'regions',
+    script: sessionChangesRegion,
     violation: /^SESSION: /,
     defects: () => ({ store: forgettingRegions }),
   },

@@ -1,6 +1,11 @@
 import { PI } from '../../../src/replication/causality/dot.ts';
 import type { Store } from '../../../src/data/service/store.ts';
 import { maxSeats } from '../checkers/user-writes.ts';
+import {
+  editAfterRevocation,
+  editOfLosingProposal,
+  editOfReplacedRecord,
+} from '../scripts/user-writes.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';
@@ -78,6 +83,7 @@ export const userWriteControls: readonly Control[] = [
   {
     name: 'a mutable field is treated as fixed',
     scenario,
+    script: editAfterRevocation,
     violation: /the rules deny .* after/,
     defects: trustingMutableField,
   },
@@ -90,12 +96,14 @@ export const userWriteControls: readonly Control[] = [
   {
     name: 'a proposal is marked as chosen before it is',
     scenario,
+    script: editOfLosingProposal,
     violation: /lost|count as|cross the bound/,
     defects: markingEveryProposal,
   },
   {
     name: 'a record under a reused ID does not name its creation',
     scenario,
+    script: editOfReplacedRecord,
     violation: /changed the record of/,
     defects: omittingCreation,
   },

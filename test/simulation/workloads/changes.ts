@@ -5,9 +5,10 @@ import { finalState } from '../final-state.ts';
 import type { Scenario } from '../scenario.ts';
 import type { FeedOptions } from '../world/gateway.ts';
 import type { World } from '../world/world.ts';
-import { createAudience, dismiss, listen, type Audience } from './subscribers.ts';
+import { createAudience, dismiss, listen, stay, type Audience } from './subscribers.ts';
 
 const keyspace = 'board';
+export const clientOptions = { keyspace, tenant: 't', read: 'QUORUM', write: 'QUORUM' } as const;
 const keys = ['k1', 'k2', 'k3'];
 /** The level of each subscriber. At ALL, a change is missed if any replica's log withholds it. */
 const levels: readonly LevelName[] = ['ONE', 'QUORUM', 'ALL'];
@@ -97,6 +98,14 @@ function keyOf(subscriber: number): string | undefined {
   return keys[subscriber];
 }
 
+/** Starts the next subscriber of `changes-of-keys` at the first gateway. Returns its key once it is live. */
+export async function followNextKey(world: World, consistency: LevelName): Promise<string> {
+  const audience = audiences.get(world)!;
+  const key = keyOf(audience.subscribers.length)!;
+  await stay(world, audience, world.gateways[0]!, { keyspace, key, consistency });
+  return key;
+}
+
 function clients(world: World, keyOf: KeyOf): Promise<unknown> {
   // Not awaited: subscribers outlive the writers, so that the last events count.
   for (const [number, consistency] of levels.entries())
@@ -128,7 +137,7 @@ function check(world: World, keyOf: KeyOf): readonly string[] {
 }
 
 async function post(world: World, tenant: string): Promise<void> {
-  const client = new Client(world, { keyspace, tenant, read: 'QUORUM', write: 'QUORUM' });
+  const client = new Client(world, { ...clientOptions, tenant });
   for (let done = 0; done < 16; done += 1) {
     await client.think(60);
     const key = client.pick(keys);

@@ -50,8 +50,7 @@ export async function listen(world: World, audience: Audience, topic: Topic): Pr
       const options = { ...topic, after: cursor, patience };
       for await (const event of subscribe(gateway, options)) {
         world.note(`subscriber ${number} at ${gateway.name}: ${formatEvent(event)}`);
-        connection.liveNs ??= world.history.tick();
-        connection.events.push(toFeedEvent(event, world.history.tick()));
+        record(world, connection, event);
         cursor = event.cursor;
         if (slowMs > 0) await world.sleep(slowMs);
       }
@@ -64,6 +63,29 @@ export async function listen(world: World, audience: Audience, topic: Topic): Pr
     if (isLong) audience.backAtMs = Math.max(audience.backAtMs, world.schedule.nowMs + awayMs);
     await world.sleep(awayMs);
   }
+}
+
+/** Starts a subscriber that stays at one gateway. Resolves once it is live. */
+export async function stay(
+  world: World,
+  audience: Audience,
+  gateway: Gateway,
+  topic: Topic,
+): Promise<void> {
+  const connection: Connection = { events: [] };
+  const name = `subscriber ${audience.subscribers.length}`;
+  audience.subscribers.push({ name, connections: [connection] });
+  const receive = async (): Promise<void> => {
+    for await (const event of subscribe(gateway, { ...topic, patience: Infinity }))
+      record(world, connection, event);
+  };
+  receive().catch((error: unknown) => world.problems.push(`${name} fails: ${String(error)}`));
+  while (connection.liveNs === undefined) await world.sleep(10);
+}
+
+function record({ history }: World, connection: Connection, event: ChangeEvent): void {
+  connection.liveNs ??= history.tick();
+  connection.events.push(toFeedEvent(event, history.tick()));
 }
 
 /** Yields one connection's events until it breaks or reaches its event limit. */

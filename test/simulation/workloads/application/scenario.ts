@@ -117,6 +117,8 @@ async function setup(world: World): Promise<void> {
   runs.set(world, { app, team, backup, purged: 0, keepsake: (await addKeepsake(app))! });
 }
 
+export const applicationOf = (world: World): Application => runs.get(world)!.app;
+
 async function withFaults(world: World, activities: readonly Promise<unknown>[]): Promise<void> {
   const { hasRegions, losesDisks } = traitsOf(world.options.seed);
   const faults: Faults = {
@@ -150,7 +152,7 @@ async function pushSoon(app: Application, stage: Stage): Promise<void> {
 }
 
 /** Lets every tombstone so far grow old, and purges those that no cascade needs. Returns their number. */
-async function purgeTombstones(world: World, app: Application): Promise<number> {
+export async function purgeTombstones(world: World, app: Application): Promise<number> {
   app.clearOutbox();
   world.schedule.skippedMs += skipMs;
   const { antiEntropy, reaper, viewOf } = app.pick(world.gateways).assembled.repair;

@@ -15,7 +15,7 @@ export const keysOf = {
 export type Space = keyof typeof keysOf;
 
 /** These keys are too long to fit in a token together. */
-const bulk = ['a', 'b', 'c', 'd', 'e'].map((name) => name.padEnd(1_000, 'x'));
+export const bulk = ['a', 'b', 'c', 'd', 'e'].map((name) => name.padEnd(1_000, 'x'));
 const quorums: readonly LevelName[] = [
   ...(['LOCAL_QUORUM', 'LOCAL_QUORUM', 'LOCAL_QUORUM', 'LOCAL_QUORUM'] as const),
   ...(['QUORUM', 'EACH_QUORUM'] as const),

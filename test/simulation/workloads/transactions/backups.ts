@@ -64,7 +64,8 @@ const withWindows: NonNullable<Defects['link']> = (inner, from) => {
       return link.swap(ref, ...rest);
     },
     async openBarrier(options) {
-      const window = windows.get(world)!;
+      const window = windows.get(world);
+      if (!window) return link.openBarrier(options);
       const start = (): Promise<void> => {
         window.untilMs = world.schedule.nowMs + windowMs;
         return process.clock.sleep(windowMs);
@@ -77,6 +78,8 @@ const withWindows: NonNullable<Defects['link']> = (inner, from) => {
   });
 };
 
+export const backupsOf = new WeakMap<World, Backups>();
+
 /** Runs a transaction workload while a command takes backups. Each that claims to be one moment is restored. */
 export function withBackups({ name, keyspaces, open }: RestorableDefinition): Scenario {
   const scenario = transactionScenario({
@@ -87,6 +90,7 @@ export function withBackups({ name, keyspaces, open }: RestorableDefinition): Sc
     async open(driver, world) {
       const workload = await open(driver, world);
       const backups = new Backups(world);
+      backupsOf.set(world, backups);
       const untilDone = (step: Workload['clients'][number]) => async (random: Random) => {
         do await Promise.all([step(random), world.sleep(20 + random.next() * 200)]);
         while (!backups.isDone);
@@ -120,7 +124,7 @@ class Backups {
       await world.sleep(random.next() * 600);
       const straggler = random.next() < 0.6 ? sample(random, world.servers, 1)[0]!.id : undefined;
       windows.set(world, { straggler, parity: Math.round(random.next()), untilMs: 0 });
-      await this.#runCommand(`backup ${number}`);
+      await this.runCommand(`backup ${number}`);
       this.isDone = this.#taken.length === wantedBackups || number === maxCommands;
       if (this.isDone && this.#taken.length === 0)
         world.problems.push(`none of ${number} backups was one moment`);
@@ -145,7 +149,8 @@ class Backups {
     }
   }
 
-  async #runCommand(name: string): Promise<void> {
+  /** Takes one backup, in a process of this name. */
+  async runCommand(name: string): Promise<void> {
     const world = this.#world;
     const process = new Process(world.schedule, { name });
     const deployment = this.#open(process, {

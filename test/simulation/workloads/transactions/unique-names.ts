@@ -7,6 +7,7 @@ import {
   type Roster,
   type User,
 } from '../../checkers/transactions/unique-names.ts';
+import type { World } from '../../world/world.ts';
 import type { Failure } from '../indexes/driver.ts';
 import { toFailure } from '../indexes/simulated-driver.ts';
 import { caller } from '../writer.ts';
@@ -37,6 +38,8 @@ const inheritedName = 'yan';
 const ttlSeconds = 1;
 export const index = { name: 'byName', fields: ['/name'], unique: true };
 
+export const usersOf = new WeakMap<World, Users>();
+
 /**
  * Four clients rename and delete users, singly and in transactions, in a keyspace with a unique index on the name. Some
  * users expire. An expiry seldom falls within a transaction by chance, so two more clients aim at that.
@@ -51,6 +54,7 @@ const definition: RestorableDefinition = {
     const random = world.randomFor('users');
     const keyspace = sample(random, Object.keys(keyspaces), 1)[0]!;
     const users = new Users(driver, keyspace);
+    usersOf.set(world, users);
     // The build must claim these names.
     await users.write(random, { u0: keptName, u1: 'ada' });
     const { store } = world.gateways[0]!;

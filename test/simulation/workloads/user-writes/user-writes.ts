@@ -107,6 +107,13 @@ async function setup(world: World): Promise<void> {
   };
 }
 
+/** Returns the run, once every gateway has the schema under which users write without consensus. */
+export async function withStrictSchema(world: World): Promise<Run> {
+  const run = runs.get(world)!;
+  await restoreSchema(world, run);
+  return run;
+}
+
 /** Returns the run's weaker schema, and records what no longer holds once its push has started. */
 function weaken(world: World, run: Run): string {
   const { weaker } = pushOf(world)!;
@@ -126,7 +133,7 @@ function play(races: readonly Race[]): Promise<unknown> {
 async function playLate(world: World, run: Run): Promise<void> {
   run.skippedMs += skipMs;
   for (const gateway of world.gateways) catchUp(gateway, run);
-  const replays = earlyRaces.get(world)!.map((race) => race.replay());
+  const replays = (earlyRaces.get(world) ?? []).map((race) => race.replay());
   await Promise.all([...replays, play(startRaces(world, run))]);
 }
 
