@@ -7,6 +7,7 @@ import {
 import { refIn } from '../../../src/replication/repair/anti-entropy/repair-keyspace.ts';
 import { toEntry } from '../../../src/data/service/entry.ts';
 import type { Caller, Store } from '../../../src/data/service/store.ts';
+import { importAfterPartialPurge } from '../scripts/purges.ts';
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -223,6 +224,7 @@ export const applicationControls: readonly Control[] = [
   {
     name: 'a partial purge leaves the versions that a deletion hid',
     ...{ scenario, violation: /final audit .* misses import/ },
+    script: importAfterPartialPurge,
     defects: purgingHiddenVersions,
   },
 ];

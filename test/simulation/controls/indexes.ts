@@ -10,6 +10,7 @@ import { createDataStore } from '../../../src/data/service/data-store.ts';
 import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
 import type { RangeResult, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
+import { countWithFailedPage, findOfOwnWrite } from '../scripts/indexes.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';
@@ -128,11 +129,13 @@ export const indexControls: readonly Control[] = [
   {
     name: "find does not read the session's keys",
     ...{ scenario, violation: /at (READ_YOUR_WRITES|SESSION|CAUSAL) missed/ },
+    script: findOfOwnWrite,
     defects: () => ({ store: withoutSessionKeys }),
   },
   {
     name: 'a count ends at a page that fails',
     scenario,
+    script: countWithFailedPage,
     violation: /^count of .* although /,
     defects: () => ({ store: withPartialCounts }),
   },

@@ -4,6 +4,12 @@ import type { PolledChange, PollResult } from '../../../src/replication/replica/
 import type { CellRef, Replica } from '../../../src/replication/replica/replica.ts';
 import type { OperationScope, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
+import {
+  keyEntersCount,
+  writeBetweenFields,
+  writeDuringPoll,
+  writeOnOneWitness,
+} from '../scripts/validated-reads.ts';
 import { Link } from '../world/link.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -118,11 +124,13 @@ export const validatedReadControls: readonly Control[] = [
   {
     ...common,
     name: 'a hit polls any majority instead of its witnesses',
+    script: writeOnOneWitness,
     defects: () => ({ link: pollingAnyMajority }),
   },
   {
     ...common,
     name: 'a hit joins a poll that is already in flight',
+    script: writeDuringPoll,
     defects: () => ({ link: joiningPolls }),
   },
   {
@@ -149,12 +157,14 @@ export const validatedReadControls: readonly Control[] = [
   {
     ...common,
     name: 'a count ignores a key that enters it',
+    script: keyEntersCount,
     violation: /^count of .* although /,
     defects: () => ({ link: ignoringNewTerms }),
   },
   {
     ...common,
     name: 'a relation shares a poll that is older than its parent',
+    script: writeBetweenFields,
     defects: () => ({ store: withFixedHorizon }),
   },
 ];

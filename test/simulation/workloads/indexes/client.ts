@@ -10,7 +10,7 @@ import {
 } from '../../checkers/indexes/history.ts';
 import { checkAtRest, fullPageSize } from '../../checkers/indexes/indexes.ts';
 import { KeyModel, WriteLog } from '../../checkers/indexes/key-model.ts';
-import { pick, randomDocument, randomEdits, randomQuery } from './data.ts';
+import { joining, pick, randomDocument, randomEdits, randomQuery } from './data.ts';
 import { Failure, faultCodes, type Driver, type WriteRequest } from './driver.ts';
 
 /** An indexed keyspace and its history. */
@@ -98,6 +98,20 @@ export class IndexClient {
     this.#space.writes.push(write);
     const idempotencyKey = this.#chance(0.85) ? this.#random.uuid() : undefined;
     await this.#send(write, { ...this.#request(level), ...common, ...options, idempotencyKey });
+  }
+
+  /** Writes a new key with only a team. Unlike `write`, it leaves nothing to chance. */
+  async create(key: string, preferred: LevelName, team: string): Promise<void> {
+    const level = this.#space.hasLeader ? 'LINEARIZABLE' : preferred;
+    const id = this.#driver.newId();
+    const merges = this.#space.conflicts === 'MERGE';
+    const change = joining(team, id, merges);
+    const write: Write = {
+      ...{ key, change, level, id, session: this.#sessionAt(level), replaces: merges, seen: [] },
+      ...{ start: this.#driver.tick(), end: Infinity, status: 'unknown' },
+    };
+    this.#space.writes.push(write);
+    await this.#send(write, { ...this.#request(level), key, change });
   }
 
   /** Reads and records a view. Returns undefined once the run is over. */

@@ -56,15 +56,26 @@ function withShortPages(store: Store, first: number): Store {
 }
 
 /** Counts or lists the matches of a filter, which is random by default. Returns undefined if that fails. */
-export async function randomCount(
+export function randomCount(
   driver: SimulatedDriver,
-  { keyspace, indexes }: Space,
+  space: Space,
   random: Random,
   conditions = randomConditions(random),
 ): Promise<Count | undefined> {
+  const [pageSize, lists] = [pick(random, [2, 3, 100]), random.next() < 0.3];
+  return runCount(driver, space, random, { conditions, pageSize, lists });
+}
+
+/** Counts the matches of a filter, or lists them. Returns undefined if that fails. */
+export async function runCount(
+  driver: SimulatedDriver,
+  { keyspace, indexes }: Space,
+  random: Random,
+  options: { conditions: readonly Condition[]; pageSize: number; lists?: boolean },
+): Promise<Count | undefined> {
+  const { conditions, pageSize, lists } = options;
   const filter: Filter = { kind: 'and', filters: conditions.map(toFilter) };
   const queries = [{ model: keyspace, filter, order: [] }];
-  const [pageSize, lists] = [pick(random, [2, 3, 100]), random.next() < 0.3];
   const run = async (store: Store, options: ConsistencyOptions, { gateway, scope }: Route) => {
     const { assembled } = gateway;
     const admin = { ...caller, role: 'ADMIN', credential: 'simulator' } as const;

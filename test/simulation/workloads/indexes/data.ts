@@ -7,7 +7,7 @@ import {
   type Query,
   type Scalar,
 } from '../../checkers/indexes/filter.ts';
-import { markOf, type Edit } from '../../checkers/indexes/history.ts';
+import { markOf, type Change, type Edit } from '../../checkers/indexes/history.ts';
 
 export const byTeam: Index = { name: 'byTeam', fields: ['/team', '/status', '/rank'] };
 export const byTag: Index = { name: 'byTag', fields: ['/tags/*', '/rank'] };
@@ -52,6 +52,13 @@ export function randomEdits(random: Random, id: number, member: string): readonl
   if (member === 'votes') return [{ kind: 'increment', member, value: 1 }, mark];
   const kind = member === 'tags' ? pick(random, ['add', 'add', 'remove'] as const) : 'set';
   return [{ kind, member, value: pick(random, domains[member]!) }, mark];
+}
+
+/** Returns the change that creates a document with only a team. */
+export function joining(team: string, id: number, merges: boolean): Change {
+  if (!merges) return { kind: 'put', document: { team, [markOf(id)]: 1 } };
+  const mark = { kind: 'increment', member: markOf(id), value: 1 } as const;
+  return { kind: 'update', edits: [{ kind: 'set', member: 'team', value: team }, mark] };
 }
 
 /** Returns a query whose conditions come from `target`, or from a random document. */

@@ -41,7 +41,7 @@ interface Run {
   readonly violations: string[];
 }
 
-const runs = new WeakMap<World, Run>();
+export const runs = new WeakMap<World, Run>();
 
 /** Each seed uses two MERGE keyspaces and one of another kind. Indexes are created and dropped while clients use them. */
 export const indexes: Scenario = {

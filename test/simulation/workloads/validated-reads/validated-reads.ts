@@ -25,7 +25,7 @@ const kinds: readonly (readonly [string, Partial<KeyspaceSettings>])[] = [
   [ledger, { replication: 'LEADER' }],
 ];
 /** Indexes of gateways. The writing one starts without a cache, like a gateway of an older release. */
-const places = { reading: 0, writing: 1, relating: 2 } as const;
+export const places = { reading: 0, writing: 1, relating: 2 } as const;
 const writesPerClient = 10;
 /** Clients continue, up to `maxWrites` each, until this many pages have come from a cache. */
 const minHits = 10;
@@ -40,7 +40,7 @@ interface Run {
   isWriting: boolean;
 }
 
-const runs = new WeakMap<World, Run>();
+export const runs = new WeakMap<World, Run>();
 
 /** Clients repeat a few reads through one gateway, while others write through another. Each seed has one keyspace. */
 export const validatedReads: Scenario = {
@@ -129,7 +129,7 @@ interface Actor {
   readonly random: Random;
 }
 
-function newClient(world: World, { space, faults }: Run, place: number): Actor {
+export function newClient(world: World, { space, faults }: Run, place: number): Actor {
   const driver = new PinnedDriver(world, faults, place);
   const random = world.randomFor(`client ${world.newProcess()}`);
   return { driver, random, client: new IndexClient(driver, space, random) };
@@ -181,27 +181,36 @@ async function count(world: World, run: Run): Promise<void> {
  * second. No other client uses the gateway, because its polls would hide a missing one.
  */
 async function readRelations(world: World, run: Run): Promise<void> {
-  const { client, driver, random } = newClient(world, run, places.relating);
+  const reader = newClient(world, run, places.relating);
+  const { client, random } = reader;
   const writer = newClient(world, run, places.writing);
   const view = { ...pick(random, run.views), level: 'QUORUM' } as const;
   while (run.isWriting) {
     await world.sleep(random.next() * 400);
     await client.read(view);
-    let start = world.history.tick();
-    // A field may share an earlier poll, so it must be only as recent as the query and the writes that were shown.
-    const readField = async (field: View): Promise<void> => {
-      const scan = await client.read(field);
-      if (!scan) return;
-      scan.pages.forEach((page, at) => (scan.pages[at] = { ...page, start }));
-      start = Math.max(start, latestWriteShown(run.space, scan));
-    };
-    await driver.asOneQuery(async () => {
+    await asOneQuery(reader, run.space, async (readField) => {
       await readField(view);
       for (let writes = 0; writes < 2; writes += 1) await writeAnyKey(writer, 'QUORUM');
       await readField(pagesOf(random, byRange, ['QUORUM']));
       await readField(view);
     });
   }
+}
+
+/** A field may share an earlier poll, so it must be only as recent as the query and the writes that were shown. */
+export function asOneQuery(
+  { client, driver }: Actor,
+  space: Space,
+  fields: (readField: (field: View) => Promise<void>) => Promise<void>,
+): Promise<void> {
+  let start = driver.tick();
+  const readField = async (field: View): Promise<void> => {
+    const scan = await client.read(field);
+    if (!scan) return;
+    scan.pages.forEach((page, at) => (scan.pages[at] = { ...page, start }));
+    start = Math.max(start, latestWriteShown(space, scan));
+  };
+  return driver.asOneQuery(() => fields(readField));
 }
 
 function latestWriteShown({ writes }: Space, { pages }: Scan): number {

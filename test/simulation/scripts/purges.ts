@@ -1,0 +1,31 @@
+/** An order of events in which a deleted edit returns if a rule is missing. See docs/internals/repair.md. */
+import { applicationOf, purgeTombstones } from '../workloads/application/scenario.ts';
+import { importOf } from '../workloads/application/operations.ts';
+import { Team } from '../workloads/application/team.ts';
+import type { Script } from './stage.ts';
+
+/** A purge that misses a replica must not leave an edit there that only the deletion hides. */
+export const importAfterPartialPurge: Script = async (stage) => {
+  const { world } = stage;
+  const app = applicationOf(world);
+  const team = new Team(app);
+  const board = (await team.add('Board'))!;
+  const owner = { user: board.owner, level: 'QUORUM' } as const;
+  const exported = (await app.client.read({ ...owner, level: 'ALL' }, board, 'get'))!;
+  // A deletion by consensus stays beside the version that it replaces, which has a vote.
+  await app.insist(app.client.update(owner, board, { votes: { increment: 1 } }));
+  await app.insist(app.client.delete({ ...owner, level: 'LINEARIZABLE' }, board));
+  // A later round would remove that version.
+  const rounds = stage.hold({ call: 'prepare', key: board.id });
+  // The scenario's later checks need its last schema.
+  await app.insistOnPush('withoutDraft');
+  await world.sleep(1_000);
+  await purgeTombstones(world, app);
+  rounds.lose();
+  // The board is imported again, without one replica. If the purge has missed any, it is that one.
+  const replicas = stage.replicasOf('Board', board.id!);
+  const missed = replicas.find((name) => stage.cell(name, 'Board', board.id!)?.siblings.length);
+  await stage.losing({ to: missed ?? replicas[0], key: board.id }, () =>
+    app.insist(importOf(team, board, exported)),
+  );
+};
