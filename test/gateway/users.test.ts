@@ -10,6 +10,7 @@ import { send, sendBody, startMemoryEdge, type MemoryEdge } from '../support/edg
 import { ManualClock } from '../support/manual-clock.ts';
 import { memoryAudit, MemoryLog } from '../support/memory-records.ts';
 import { connectSocket, openSocket, until } from '../support/socket.ts';
+import { throughShorthands } from '../support/through-shorthands.ts';
 
 const read = '{ get(keyspace: "demo", key: "a") { session } }';
 const silent = 'subscription { changes(keyspace: "demo", key: "silent") { __typename } }';
@@ -195,7 +196,7 @@ describe('the audit log', () => {
       deleteMany: async () => ({ failed: [refused('c')], session: 's' }),
       deleteRange: async () => ({ failed: [invalid], session: 's' }),
     };
-    const { records } = await startAudited({ store });
+    const { records } = await startAudited({ store: throughShorthands(store) });
     for (const call of ['putMany(items: [],', 'deleteMany(keys: [],', 'deleteRange('])
       await as('ada', `mutation { ${call} keyspace: "demo") { session } }`);
     expect(await records()).toMatchObject([
