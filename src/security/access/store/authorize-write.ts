@@ -1,5 +1,13 @@
+/**
+ * Decides a USER's write before it is sent. See "Writes" in docs/internals/access-rules.md.
+ *
+ * 1. Evaluate the rules without the stored value (`decideUnread`).
+ * 2. Look up in `treatments` whether that verdict lets the write through, and whether it needs a guard.
+ * 3. Refuse edits of members that the user cannot see.
+ * 4. Unless the user may read the key whatever it holds, keep the response from describing it (`revealsState`,
+ *    `contextOfHidden`).
+ */
 import { hash } from 'node:crypto';
-import type { Edit } from '../../../replication/merging/edit.ts';
 import { isProtected } from '../../../data/models/protected-fields.ts';
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
@@ -8,23 +16,19 @@ import { policies } from '../../../data/metadata/policies.ts';
 import { checkWriteOptions } from '../../../data/service/request/validation.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
 import { verifyContext } from '../../../data/service/signing/signed-values.ts';
-import type { Caller, Entry, WriteGuard, WriteOptions } from '../../../data/service/store.ts';
+import type { Caller, WriteOptions } from '../../../data/service/store.ts';
 import { retryable } from '../../../data/service/write/idempotency.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
-import type { Denied } from '../denial.ts';
 import type { UserRequest } from '../user-request.ts';
 import { checkVisibleEdits } from '../visible-members.ts';
-
-/** A write to one key. `value` is null for a deletion, and undefined for a partial update. */
-export interface IntendedWrite extends WriteOptions {
-  readonly key: string;
-  readonly value: string | null | undefined;
-  readonly changes?: readonly Edit[];
-  /** True if the result can reveal something about the stored value, as that of a CAS does. */
-  readonly isConditional?: boolean;
-  /** Returns whether the request repeats one that was applied. Default: the key has a record of the idempotency key. */
-  readonly isRetry?: () => Promise<boolean>;
-}
+import {
+  deniedWrite,
+  requirements,
+  requirementsOf,
+  type IntendedWrite,
+  type KeyState,
+} from './intended-write.ts';
+import { createGuard } from './write-guard.ts';
 
 /** Replaces the corresponding arguments of an authorized write. */
 export type WriteOverrides = Pick<WriteOptions, 'guard' | 'idempotencyKey' | 'context'>;
@@ -35,46 +39,97 @@ export interface AuthorizedWrite {
   readonly isReadable: boolean;
 }
 
-/**
- * Decides a write before it is sent, if its key and arguments are enough. Otherwise returns a guard, which decides it
- * on the stored state. Throws FORBIDDEN if no stored state could allow it.
- */
+interface Treatment {
+  /** `ifRetry` refuses the write, unless it repeats one that was applied. The store then returns the first outcome. */
+  readonly send: 'always' | 'ifRetry';
+  readonly isGuarded: boolean;
+}
+
+/** A guard is exact only in a consensus round, so a keyspace without consensus treats UNDECIDED as DENY. */
+const treatments: Record<'withConsensus' | 'withoutConsensus', Record<RuleVerdict, Treatment>> = {
+  withConsensus: {
+    ALLOW: { send: 'always', isGuarded: false },
+    UNDECIDED: { send: 'always', isGuarded: true },
+    DENY: { send: 'ifRetry', isGuarded: true },
+  },
+  withoutConsensus: {
+    ALLOW: { send: 'always', isGuarded: false },
+    UNDECIDED: { send: 'ifRetry', isGuarded: false },
+    DENY: { send: 'ifRetry', isGuarded: false },
+  },
+};
+
+/** Throws FORBIDDEN if no stored state could allow the write. */
 export async function authorizeWrite(
   request: UserRequest,
   write: IntendedWrite,
 ): Promise<AuthorizedWrite> {
   const { key } = write;
+  const { keyspace } = request;
   checkKey(key);
   checkWriteOptions(write);
   const idempotencyKey = scopeIdempotencyKey(request.caller, write);
-  const { isRetry = () => wasApplied(request, key, idempotencyKey) } = write;
+
   const deciding = request.settle(
     () => [decideUnread(request, write), request.decide({ operation: 'READ', key })] as const,
     ([verdict]) => verdict !== 'ALLOW',
   );
   const [verdict, readVerdict] = deciding instanceof Promise ? await deciding : deciding;
-  const isReadable = readVerdict === 'ALLOW';
-  const { consensus } = policies[request.keyspace.conflicts];
-  const isDenied = verdict === 'DENY' || (verdict === 'UNDECIDED' && !consensus);
-  if (isDenied && !(await isRetry())) throw denialOf(request, write);
+
+  const { consensus } = policies[keyspace.conflicts];
+  const { send, isGuarded } = treatments[consensus ? 'withConsensus' : 'withoutConsensus'][verdict];
+  const { isRetry = () => wasApplied(request, key, idempotencyKey) } = write;
+  if (send === 'ifRetry' && !(await isRetry())) throw denialOf(request, write);
+
   // A typed mutation has only the fields of its schema, which may be newer than the keyspace's model.
-  if (write.changes && !write.record) checkVisibleEdits(request.keyspace, write.changes);
-  const needsGuard =
-    (consensus && verdict !== 'ALLOW') || (!isReadable && revealsState(request, write));
+  if (write.changes && !write.record) checkVisibleEdits(keyspace, write.changes);
+
+  const isReadable = readVerdict === 'ALLOW';
+  const needsGuard = isGuarded || (!isReadable && revealsState(keyspace, write));
   const context = isReadable ? write.context : contextOfHidden(request, write);
   const guard = needsGuard ? createGuard(request, write) : undefined;
   return { overrides: { guard, idempotencyKey, context }, isReadable };
 }
 
-/** Returns whether the write's response could describe the stored state. Edits of a record fail if it is absent. */
-function revealsState({ keyspace }: UserRequest, write: IntendedWrite): boolean {
-  const { record, value, isConditional = false } = write;
-  if (record) return record.action !== 'create';
-  const editsRecord = value === undefined && keyspace.model !== undefined;
-  const replacesProtected = typeof value === 'string' && hasProtectedModel(keyspace, write);
-  return (
-    policies[keyspace.conflicts].consensus && (isConditional || editsRecord || replacesProtected)
-  );
+/**
+ * Decides a write without knowing whether the key exists or what it holds, so both cases must agree. An `expiring` key
+ * adds only CREATE, which the absent key requires too.
+ */
+function decideUnread(request: UserRequest, write: IntendedWrite): RuleVerdict {
+  const { key, value } = write;
+  if (value === null) return request.decide({ operation: 'DELETE', key });
+  const newValue = knownValue(request.keyspace, write);
+  const verdictOn = (state: KeyState): RuleVerdict => {
+    for (const { operation } of requirementsOf(write, state, request.keyspace)) {
+      const verdict = request.decide(
+        operation === 'DELETE' ? { operation, key } : { operation, key, newValue },
+      );
+      if (verdict !== 'ALLOW') return verdict;
+    }
+    return 'ALLOW';
+  };
+  const [ifAbsent, ifStored] = [verdictOn('absent'), verdictOn('permanent')];
+  return ifAbsent === ifStored ? ifAbsent : 'UNDECIDED';
+}
+
+/** Returns the value that the key will have, unless that depends on the stored one. */
+function knownValue(keyspace: Keyspace, write: IntendedWrite): JsonInput | undefined {
+  if (typeof write.value !== 'string') return undefined;
+  // In a MERGE keyspace, even a put is merged into the stored document. A protected record is still incomplete.
+  if (policies[keyspace.conflicts].merges || hasProtectedModel(keyspace, write)) return undefined;
+  return new JsonInput(write.value);
+}
+
+/** Returns whether the write's response could describe the stored state. The first line that applies decides. */
+function revealsState(keyspace: Keyspace, write: IntendedWrite): boolean {
+  if (write.record) return write.record.action !== 'create';
+  if (!policies[keyspace.conflicts].consensus) return false;
+  if (write.isConditional) return true;
+  if (write.value === null) return false;
+  // An edit of a record fails if the record is absent.
+  if (write.value === undefined) return keyspace.model !== undefined;
+  // A put can fail if it changes a protected field.
+  return hasProtectedModel(keyspace, write);
 }
 
 function hasProtectedModel({ model }: Keyspace, { record }: IntendedWrite): boolean {
@@ -89,133 +144,8 @@ function contextOfHidden(request: UserRequest, write: IntendedWrite): string | u
 }
 
 function denialOf(request: UserRequest, write: IntendedWrite): Error {
-  return request.denial(
-    deniedWrite(write, write.ttlSeconds === undefined ? undefined : advice.expire),
-  );
-}
-
-/** Decides a write without knowing whether the key exists or what it holds. */
-function decideUnread(request: UserRequest, write: IntendedWrite): RuleVerdict {
-  const { key, value } = write;
-  if (value === null) return request.decide({ operation: 'DELETE', key });
-  const { keyspace } = request;
-  // In a MERGE keyspace, even a put is merged into the stored document. A protected record is still incomplete.
-  const isKnown =
-    value !== undefined &&
-    !policies[keyspace.conflicts].merges &&
-    !hasProtectedModel(keyspace, write);
-  const newValue = isKnown ? new JsonInput(value) : undefined;
-  const withExpiry = (verdict: RuleVerdict, setsExpiry: boolean): RuleVerdict =>
-    verdict === 'ALLOW' && setsExpiry ? request.decide({ operation: 'DELETE', key }) : verdict;
-  const create = withExpiry(
-    request.decide({ operation: 'CREATE', key, newValue }),
-    write.ttlSeconds !== undefined,
-  );
-  const update = withExpiry(
-    request.decide({ operation: 'UPDATE', key, newValue }),
-    replacesExpiry(write),
-  );
-  return create === update ? create : 'UNDECIDED';
-}
-
-function replacesExpiry({ ttlSeconds, keepExpiry }: WriteOptions): boolean {
-  return ttlSeconds !== undefined && keepExpiry !== true;
-}
-
-/** Setting an expiry schedules a deletion, and postponing one amounts to creating the key again. */
-const advice = {
-  expire: 'A write with "ttlSeconds" also requires DELETE.',
-  extend: 'Changing the expiry of a key also requires CREATE. Pass "keepExpiry: true".',
-} as const;
-
-/** Returns why the rules refuse a write's effect on the key's expiry, or undefined if they allow it. */
-function checkExpiry(
-  request: UserRequest,
-  write: IntendedWrite,
-  { before, newValue }: { before: Entry; newValue: JsonInput },
-): string | undefined {
-  const { key, value, ttlSeconds, keepExpiry } = write;
-  const isNew = before.live.length === 0;
-  const setsExpiry = isNew ? ttlSeconds !== undefined : replacesExpiry(write);
-  const values = isNew ? [newValue] : request.valuesOf(before);
-  if (setsExpiry && request.decide({ operation: 'DELETE', key, values }) !== 'ALLOW')
-    return advice.expire;
-  // A partial update inherits the expiry, and a keyspace's default is meant to restart with every write.
-  const isWhole = value !== undefined && request.keyspace.defaultTtlSeconds === undefined;
-  const expires = before.live.some(({ expiresAtMs }) => expiresAtMs !== undefined);
-  const mayExtend = expires && keepExpiry !== true && (setsExpiry || isWhole);
-  return mayExtend && !request.allows('CREATE', before, newValue) ? advice.extend : undefined;
-}
-
-/** The guard of a key that a transaction checks without writing it. */
-export function createReadGuard(request: UserRequest, denied: Denied): WriteGuard {
-  return {
-    canRead: (before) => request.allows('READ', before),
-    canWrite: () => false,
-    canReplace: () => false,
-    decideFixed: () => 'DENY',
-    denial: () => request.denial(denied),
-    refresh: () => refreshLookups(request),
-  };
-}
-
-/** Refuses an existing key that `request` may not read, whatever `guard` allows. */
-export function requireReadable(guard: WriteGuard, request: UserRequest): WriteGuard {
-  const isVisible = (before: Entry) => before.live.length === 0 || request.allows('READ', before);
-  return {
-    ...guard,
-    canRead: (before) => isVisible(before) && guard.canRead(before),
-    canWrite: (before, text) => isVisible(before) && guard.canWrite(before, text),
-    refresh: async () => (await refreshLookups(request)) || guard.refresh(),
-  };
-}
-
-function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
-  const { key } = write;
-  let expiryAdvice: string | undefined;
-  // Until its lookups are read, a writer must not get a mere reader's response, which no idempotency record keeps.
-  let awaitsLookups = false;
-  const canWrite = (before: Entry, text: string | null): boolean => {
-    expiryAdvice = undefined;
-    if (text === null) return request.allows('DELETE', before);
-    const newValue = request.inputOf(text);
-    const operation = before.live.length === 0 ? 'CREATE' : 'UPDATE';
-    if (!request.allows(operation, before, newValue)) return false;
-    expiryAdvice = checkExpiry(request, write, { before, newValue });
-    return expiryAdvice === undefined;
-  };
-  return {
-    canRead: (before) =>
-      !(awaitsLookups && request.lookups.hasMissing) && request.allows('READ', before),
-    canWrite(before, text) {
-      const isAllowed = canWrite(before, text);
-      awaitsLookups = !isAllowed && request.lookups.hasMissing;
-      return isAllowed;
-    },
-    canReplace(text) {
-      const newValue = new JsonInput(text);
-      return request.decide({ operation: 'UPDATE', key, values: [newValue], newValue }) === 'ALLOW';
-    },
-    decideFixed(before, knownFields) {
-      if (write.ttlSeconds !== undefined) return 'UNDECIDED';
-      const values = request.valuesOf(before);
-      const operation = write.value === null ? 'DELETE' : 'UPDATE';
-      return request.decide({ operation, key, values, newValue: values[0], knownFields });
-    },
-    denial: () => request.denial(deniedWrite(write, expiryAdvice)),
-    refresh: () => refreshLookups(request),
-  };
-}
-
-async function refreshLookups(request: UserRequest): Promise<boolean> {
-  const { lookups } = request;
-  if (!lookups.hasMissing && !lookups.hasCached) return false;
-  await request.loadLookups();
-  return true;
-}
-
-function deniedWrite({ key, value }: IntendedWrite, reason: string | undefined): Denied {
-  return value === null ? { action: 'delete', key } : { action: 'write', key, advice: reason };
+  const advice = write.ttlSeconds === undefined ? undefined : requirements.expire.advice;
+  return request.denial(deniedWrite(write, advice));
 }
 
 /** Gives each user separate idempotency keys, so that one user's key reveals nothing about another's writes. */

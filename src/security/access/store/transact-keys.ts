@@ -6,15 +6,10 @@ import {
   type TransactionKey,
 } from '../../../data/service/transactions/transaction-keys.ts';
 import type { UserRequest } from '../user-request.ts';
-import {
-  authorizeWrite,
-  createReadGuard,
-  requireReadable,
-  scopeIdempotencyKey,
-  type AuthorizedWrite,
-} from './authorize-write.ts';
+import { authorizeWrite, scopeIdempotencyKey, type AuthorizedWrite } from './authorize-write.ts';
 import { allInOrder, KeyspaceRequests, type UserCall } from './keyspace-requests.ts';
 import { isTransactionRetry } from './transaction-retry.ts';
+import { createReadGuard, requireReadable } from './write-guard.ts';
 import { orderWrites, type OrderedWrite } from './write-order.ts';
 import { expectationOf, intendedWrite, visibleEntry, withoutContent } from './write-keys.ts';
 

@@ -17,12 +17,8 @@ import type {
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 import { withVisibleMembers } from '../visible-members.ts';
-import {
-  authorizeWrite,
-  isEmptyContext,
-  type AuthorizedWrite,
-  type IntendedWrite,
-} from './authorize-write.ts';
+import { authorizeWrite, isEmptyContext, type AuthorizedWrite } from './authorize-write.ts';
+import type { IntendedWrite } from './intended-write.ts';
 
 /** The result of a write, and the entry that the user may see in its place. */
 export interface Written {

@@ -1,0 +1,95 @@
+/** Guards, with which the store asks the rules about a stored state. */
+import { JsonInput } from '../../../data/rules/json-input.ts';
+import type { Entry, WriteGuard } from '../../../data/service/store.ts';
+import type { Denied } from '../denial.ts';
+import type { UserRequest } from '../user-request.ts';
+import {
+  deniedWrite,
+  requirements,
+  requirementsOf,
+  type IntendedWrite,
+  type KeyState,
+  type Requirement,
+} from './intended-write.ts';
+
+export function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
+  const { key } = write;
+  /** The reason for the latest refusal of a value. */
+  let unmet: Requirement | undefined;
+  // Until its lookups are read, a writer must not get a mere reader's response, which no idempotency record keeps.
+  let awaitsLookups = false;
+  return {
+    canRead: (before) =>
+      !(awaitsLookups && request.lookups.hasMissing) && request.allows('READ', before),
+    canWrite(before, text) {
+      unmet = text === null ? undefined : findUnmet(request, write, before, request.inputOf(text));
+      const isAllowed = text === null ? request.allows('DELETE', before) : unmet === undefined;
+      awaitsLookups = !isAllowed && request.lookups.hasMissing;
+      return isAllowed;
+    },
+    canReplace(text) {
+      const newValue = new JsonInput(text);
+      return request.decide({ operation: 'UPDATE', key, values: [newValue], newValue }) === 'ALLOW';
+    },
+    decideFixed(before, knownFields) {
+      if (write.ttlSeconds !== undefined) return 'UNDECIDED';
+      const values = request.valuesOf(before);
+      const operation = write.value === null ? 'DELETE' : 'UPDATE';
+      return request.decide({ operation, key, values, newValue: values[0], knownFields });
+    },
+    denial: () => request.denial(deniedWrite(write, unmet?.advice)),
+    refresh: () => refreshLookups(request),
+  };
+}
+
+/** Returns the first requirement for replacing `before` with `newValue` that the rules do not allow. */
+function findUnmet(
+  request: UserRequest,
+  write: IntendedWrite,
+  before: Entry,
+  newValue: JsonInput,
+): Requirement | undefined {
+  const state = stateOf(before);
+  return requirementsOf(write, state, request.keyspace).find((requirement) => {
+    const { operation } = requirement;
+    if (requirement !== requirements.expire) return !request.allows(operation, before, newValue);
+    // A new key has no stored value, so its expiry is decided on the value that would expire.
+    const values = state === 'absent' ? [newValue] : request.valuesOf(before);
+    return request.decide({ operation, key: write.key, values }) !== 'ALLOW';
+  });
+}
+
+function stateOf({ live }: Entry): KeyState {
+  if (live.length === 0) return 'absent';
+  return live.some(({ expiresAtMs }) => expiresAtMs !== undefined) ? 'expiring' : 'permanent';
+}
+
+/** The guard of a key that a transaction checks without writing it. */
+export function createReadGuard(request: UserRequest, denied: Denied): WriteGuard {
+  return {
+    canRead: (before) => request.allows('READ', before),
+    canWrite: () => false,
+    canReplace: () => false,
+    decideFixed: () => 'DENY',
+    denial: () => request.denial(denied),
+    refresh: () => refreshLookups(request),
+  };
+}
+
+/** Refuses an existing key that `request` may not read, whatever `guard` allows. */
+export function requireReadable(guard: WriteGuard, request: UserRequest): WriteGuard {
+  const isVisible = (before: Entry) => before.live.length === 0 || request.allows('READ', before);
+  return {
+    ...guard,
+    canRead: (before) => isVisible(before) && guard.canRead(before),
+    canWrite: (before, text) => isVisible(before) && guard.canWrite(before, text),
+    refresh: async () => (await refreshLookups(request)) || guard.refresh(),
+  };
+}
+
+async function refreshLookups(request: UserRequest): Promise<boolean> {
+  const { lookups } = request;
+  if (!lookups.hasMissing && !lookups.hasCached) return false;
+  await request.loadLookups();
+  return true;
+}
