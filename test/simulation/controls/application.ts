@@ -7,7 +7,7 @@ import {
 import { refIn } from '../../../src/replication/repair/anti-entropy/repair-keyspace.ts';
 import { toEntry } from '../../../src/data/service/entry.ts';
 import type { Caller, Store } from '../../../src/data/service/store.ts';
-import { importAfterPartialPurge } from '../scripts/purges.ts';
+import { importAfterPartialPurge, listOfOnlyChild } from '../scripts/application.ts';
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -204,6 +204,7 @@ export const applicationControls: readonly Control[] = [
   {
     name: 'a list omits a child',
     ...{ scenario, violation: /in the list by parent .* is missing, although/ },
+    script: listOfOnlyChild,
     defects: shorteningLists,
   },
   {

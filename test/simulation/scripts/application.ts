@@ -1,8 +1,18 @@
-/** An order of events in which a deleted edit returns if a rule is missing. See docs/internals/repair.md. */
+/** Orders of events that the users of the typed application seldom produce by chance. */
 import { applicationOf, purgeTombstones } from '../workloads/application/scenario.ts';
 import { importOf } from '../workloads/application/operations.ts';
 import { Team } from '../workloads/application/team.ts';
 import type { Script } from './stage.ts';
+
+/** A list must have a child whose creation was acknowledged, and that nobody has moved or deleted. */
+export const listOfOnlyChild: Script = async ({ world }) => {
+  const app = applicationOf(world);
+  const team = new Team(app);
+  const task = (await team.add('Task', await team.add('Board')))!;
+  await app.client.read({ user: task.owner, level: 'QUORUM' }, task, 'list by parent');
+  // The scenario's later checks need its last schema.
+  await app.insistOnPush('withoutDraft');
+};
 
 /** A purge that misses a replica must not leave an edit there that only the deletion hides. */
 export const importAfterPartialPurge: Script = async (stage) => {
