@@ -184,10 +184,18 @@ describe('a watched list', () => {
     await list.shows('Acde');
     list.forgetHistory();
     late.release();
-    expect((await reading).data).toEqual(list.data());
+    const { nodes, pageInfo } = (await reading).data.tasksByBoard;
+    expect([nodes, pageInfo.hasNextPage]).toEqual([list.data().tasksByBoard.nodes, false]);
     await board.add('f', 60);
     await list.shows('Acdef');
     expect(list.history()).toEqual(['Acde', 'Acdef']);
+    // The cursor of a row from an event is read in the background. Until then, an earlier row's stands in for it.
+    const { data } = await ada.client.query({
+      query: documents.column,
+      variables: { boardId: board.boardId, after: pageInfo.endCursor },
+      fetchPolicy: 'no-cache',
+    });
+    expect(data.tasksByBoard.nodes.map(({ title }) => title).join('')).toMatch(/^(d?e)?f$/);
   });
 });
 
