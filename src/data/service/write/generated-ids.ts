@@ -1,5 +1,10 @@
 /** Applies the creation of a `@generated` ID at most once. See docs/internals/access-rules.md. */
-import { pastOf, visibleVersions, type Cell, type Sibling } from '../../../replication/causality/cell.ts';
+import {
+  pastOf,
+  visibleVersions,
+  type Cell,
+  type Sibling,
+} from '../../../replication/causality/cell.ts';
 import { covers } from '../../../replication/causality/version-vector.ts';
 import { parseTransactionWriteId } from '../../../replication/causality/write-id.ts';
 import { badInput, StoreError } from '../../../base/errors.ts';
