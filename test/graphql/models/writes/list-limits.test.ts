@@ -200,14 +200,23 @@ describe('a list that is too long for its index', () => {
     }));
 
   test('does not result from concurrent additions that each fit', () =>
-    withModels(post('', '@set'), async ({ run, there, put, store }) => {
+    withModels(post('', '@set'), async ({ world, run, there, put, store }) => {
       await put('Post', 'p', { tags: words(600) });
+      await world.sleep(100);
       const add = (send, level) =>
         send(update.replace('$input)', `$input, consistency: ${level})`), {
           as,
           variables: { input: { tags: { add: words(400, level) } } },
         });
-      await Promise.all([add(run, 'ONE'), add(there.run, 'LINEARIZABLE')]);
+      // The first addition stays on A, and the second gateway does not hear from A.
+      const [a, b, c] = world.owners(world.keyspaces.at(-1), 'p');
+      const holds = [
+        world.network.hold({ from: 'g1', to: [b, c], call: 'swap', key: 'p' }),
+        world.network.hold({ from: 'g2', to: a, key: 'p' }),
+      ];
+      expect((await add(run, 'ONE')).errors).toBeUndefined();
+      expect((await add(there.run, 'LINEARIZABLE')).errors).toBeUndefined();
+      for (const hold of holds) hold.release();
       const { data } = await run('{ post(id: "p", consistency: ALL) { tags } }');
       expect(data.post.tags).toHaveLength(1_400);
       for (const title of ['t', 't'.repeat(900)]) {
