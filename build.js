@@ -6,7 +6,7 @@ import process from 'node:process';
 import { URL, fileURLToPath, pathToFileURL } from 'node:url';
 import { isOutdated } from './scripts/is-outdated.js';
 
-const compiler = fileURLToPath(new URL('node_modules/typescript/bin/tsc', import.meta.url));
+const compiler = fileURLToPath(new URL('node_modules/@typescript/native/bin/tsc', import.meta.url));
 const bundler = new URL('node_modules/esbuild', import.meta.url);
 const { npm_command: command, npm_lifecycle_event: event } = process.env;
 // `npx quorate` links the checkout into npm's cache, and start.js then runs its source.

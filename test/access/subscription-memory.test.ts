@@ -33,7 +33,10 @@ test('the subscriptions with the largest lookups end when all together keep too 
   withLookups(async ({ world, put, watch, memory }) => {
     const small = await watch('small');
     const large = [];
-    for (let n = 0; n < 10; n++) large.push(await watch(`k${n}`).catch(({ code }) => () => [code]));
+    for (let n = 0; n < 10; n++)
+      large.push(
+        await watch(`k${n}`).catch(({ code }) => () => [code]),
+      );
     await put('app', 'small', 1);
     await world.sleep(1_000);
     expect(small()).toEqual(['+small']);

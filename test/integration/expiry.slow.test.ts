@@ -94,45 +94,39 @@ async function eventsBefore(key: string, ttlSeconds: number, followers: { told: 
 }
 
 // Each test has its own prefix, so they wait for their expiries together.
-test.concurrent(
-  'an expiry is delivered once, at every gateway and level, also to a subscriber that joined after the write',
-  async () => {
-    const followers = [
-      await follow(edge, 'a'),
-      await follow(other, 'a'),
-      await follow(other, 'a', { consistency: 'ALL' }),
-    ];
-    await put('a', 8);
-    await eventually(async () => {
-      for (const { told } of followers) expect(told).toEqual(['a true']);
-    });
-    const late = await follow(other, 'a');
-    await eventually(async () => expect(late.told).toEqual(['a false']));
-    expect(await eventsBefore('a-last', 2, [late, ...followers])).toEqual([
-      ['a false'],
-      ...followers.map(() => ['a true', 'a false']),
-    ]);
-    await Promise.all([...followers, late].map((one) => one.close()));
-  },
-);
+test.concurrent('an expiry is delivered once, at every gateway and level, also to a subscriber that joined after the write', async () => {
+  const followers = [
+    await follow(edge, 'a'),
+    await follow(other, 'a'),
+    await follow(other, 'a', { consistency: 'ALL' }),
+  ];
+  await put('a', 8);
+  await eventually(async () => {
+    for (const { told } of followers) expect(told).toEqual(['a true']);
+  });
+  const late = await follow(other, 'a');
+  await eventually(async () => expect(late.told).toEqual(['a false']));
+  expect(await eventsBefore('a-last', 2, [late, ...followers])).toEqual([
+    ['a false'],
+    ...followers.map(() => ['a true', 'a false']),
+  ]);
+  await Promise.all([...followers, late].map((one) => one.close()));
+});
 
-test.concurrent(
-  'a resumed subscription gets the expiries that it missed, and no repeats',
-  async () => {
-    const [first, witness] = [
-      await follow(edge, 'b'),
-      await follow(other, 'b2', { consistency: 'ALL' }),
-    ];
-    await put('b2', 12);
-    await put('b1', 5);
-    await eventually(async () => expect(first.told).toEqual(['b2 true', 'b1 true', 'b1 false']));
-    await first.close();
-    await eventually(async () => expect(witness.told).toContain('b2 false'));
-    const second = await follow(other, 'b', { after: first.cursors.at(-1)! });
-    expect(await eventsBefore('b-last', 2, [second])).toEqual([['b2 false']]);
-    await Promise.all([second.close(), witness.close()]);
-  },
-);
+test.concurrent('a resumed subscription gets the expiries that it missed, and no repeats', async () => {
+  const [first, witness] = [
+    await follow(edge, 'b'),
+    await follow(other, 'b2', { consistency: 'ALL' }),
+  ];
+  await put('b2', 12);
+  await put('b1', 5);
+  await eventually(async () => expect(first.told).toEqual(['b2 true', 'b1 true', 'b1 false']));
+  await first.close();
+  await eventually(async () => expect(witness.told).toContain('b2 false'));
+  const second = await follow(other, 'b', { after: first.cursors.at(-1)! });
+  expect(await eventsBefore('b-last', 2, [second])).toEqual([['b2 false']]);
+  await Promise.all([second.close(), witness.close()]);
+});
 
 test.concurrent('a key that is rewritten before it expires gets no expiry event', async () => {
   const follower = await follow(edge, 'c');

@@ -55,7 +55,7 @@ async function cloneRepository(): Promise<string> {
   const clone = join(folder, 'clone');
   await run(folder, 'git', 'clone', '--quiet', top, clone);
   const manifest = JSON.parse(read(clone, 'package.json'));
-  const builds = /^(typescript|@types\/node|esbuild|preact|@fontsource-variable\/.+)$/;
+  const builds = /^(@typescript\/native|@types\/node|esbuild|preact|@fontsource-variable\/.+)$/;
   const kept = Object.entries(manifest.devDependencies).filter(([name]) => builds.test(name));
   const devDependencies = Object.fromEntries(kept);
   writeFileSync(join(clone, 'package.json'), JSON.stringify({ ...manifest, devDependencies }));

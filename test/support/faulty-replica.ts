@@ -78,7 +78,13 @@ export type CallName =
  * - `{ afterMs }`: the call runs and responds after a delay.
  */
 export type CallFault =
-  'down' | 'refuse' | 'frozen' | 'lost-reply' | 'cut' | { readonly afterMs: number } | undefined;
+  | 'down'
+  | 'refuse'
+  | 'frozen'
+  | 'lost-reply'
+  | 'cut'
+  | { readonly afterMs: number }
+  | undefined;
 
 const readCalls: readonly CallName[] = [
   ...(['read', 'scan', 'sum', 'poll', 'ping', 'digests', 'gone', 'intents'] as const),

@@ -7,7 +7,10 @@ export interface Difference {
   /** Absent for the problems of a unique index, which concern all replicas. */
   readonly replica?: string;
   readonly problem:
-    Page['differences'][number]['problem'] | 'DUPLICATE' | 'UNINDEXABLE' | 'UNCLAIMED';
+    | Page['differences'][number]['problem']
+    | 'DUPLICATE'
+    | 'UNINDEXABLE'
+    | 'UNCLAIMED';
   readonly existingKey?: string | null;
 }
 

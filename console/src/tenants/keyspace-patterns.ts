@@ -1,6 +1,7 @@
 /** The keyspaces that a new API key may use, or a validation error. Undefined `patterns` allows every keyspace. */
 export type ParsedPatterns =
-  { readonly patterns: readonly string[] | undefined } | { readonly problem: string };
+  | { readonly patterns: readonly string[] | undefined }
+  | { readonly problem: string };
 
 /** Parses a comma-separated list. Rejects input such as `all`, which could mean either every keyspace or one name. */
 export function parsePatterns(text: string): ParsedPatterns {

@@ -1,6 +1,11 @@
 /** Where a field's arguments name keyspaces. A model's field always uses the keyspace of its model. */
 export type KeyspaceArgument =
-  'keyspace' | 'name' | 'input.name' | 'keys' | 'checks and writes' | { readonly model: string };
+  | 'keyspace'
+  | 'name'
+  | 'input.name'
+  | 'keys'
+  | 'checks and writes'
+  | { readonly model: string };
 
 interface InKeyspace {
   readonly keyspace: string;

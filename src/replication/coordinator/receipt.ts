@@ -2,7 +2,15 @@ import { majority } from '../placement/quorum.ts';
 
 /** A replica's status in one request, at the time of the response. */
 export type ReplicaStatus =
-  'OK' | 'STALE' | 'REPAIRED' | 'HINTED' | 'TIMEOUT' | 'DOWN' | 'REFUSED' | 'PENDING' | 'NOT_ASKED';
+  | 'OK'
+  | 'STALE'
+  | 'REPAIRED'
+  | 'HINTED'
+  | 'TIMEOUT'
+  | 'DOWN'
+  | 'REFUSED'
+  | 'PENDING'
+  | 'NOT_ASKED';
 
 export interface ReplicaOutcome {
   readonly replica: string;

@@ -231,7 +231,8 @@ interface ReplyTo<T> {
 }
 
 type Outcome =
-  { readonly refused: true } | (Responder & { readonly reply: () => void; readonly boot: number });
+  | { readonly refused: true }
+  | (Responder & { readonly reply: () => void; readonly boot: number });
 
 /** Formats a response for the trace. */
 function formatResult(value: unknown): string {

@@ -4,7 +4,9 @@ import type { DocumentChange } from '../sync/json.ts';
 
 /** The condition of a check. See `Expectation` in the schema. */
 export type Expectation =
-  { readonly absent: boolean } | { readonly value: unknown } | { readonly context: string };
+  | { readonly absent: boolean }
+  | { readonly value: unknown }
+  | { readonly context: string };
 
 export interface TransactionCheck extends EntryKey {
   readonly expect: Expectation;

@@ -17,7 +17,8 @@ export interface Subprotocol {
   readonly incomingTypes: ReadonlyMap<unknown, MessageType | 'close'> | undefined;
   /** Translates outgoing messages by type. Unlisted types are sent unchanged. */
   readonly outgoingTranslators:
-    ReadonlyMap<string, (message: Message) => readonly Message[]> | undefined;
+    | ReadonlyMap<string, (message: Message) => readonly Message[]>
+    | undefined;
   /** Whether clients send operations without waiting for `connection_ack`. */
   readonly sendsBeforeAck: boolean;
   /** Periodic keep-alive message. Undefined if clients send their own pings. */

@@ -14,7 +14,8 @@ export type QuorateResolver<Context = QuorateContext> = (
 ) => unknown;
 
 type FieldResolver<Context> =
-  QuorateResolver<Context> | { readonly resolve: QuorateResolver<Context> };
+  | QuorateResolver<Context>
+  | { readonly resolve: QuorateResolver<Context> };
 
 interface SubscriptionResolver<Context> {
   readonly subscribe: (

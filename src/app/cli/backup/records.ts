@@ -17,7 +17,8 @@ export const format = 12;
 
 /** The instant that a backup shows, or a clause that says why its keys were read at different times. */
 export type Moment =
-  { readonly at: string; readonly pausedMs?: number } | { readonly reason: string };
+  | { readonly at: string; readonly pausedMs?: number }
+  | { readonly reason: string };
 
 /** One JSON line of a backup. The variants are listed in file order. */
 export type BackupRecord =

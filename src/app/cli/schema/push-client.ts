@@ -30,7 +30,8 @@ export type PushResponse = Omit<PushResult, keyof WritePlans> &
 
 /** `changes` is the plan of a push that was refused because it needs `force`. */
 export type PushRefusal =
-  { readonly problems: readonly FileProblem[] } | { readonly changes: readonly PushChange[] };
+  | { readonly problems: readonly FileProblem[] }
+  | { readonly changes: readonly PushChange[] };
 
 /** Line endings are normalized, so that checkouts on different systems push the same text. */
 export function readSchemaFile(file: string): string {

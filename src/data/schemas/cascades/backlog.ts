@@ -38,7 +38,8 @@ export interface Progress {
   readonly attempts: readonly { readonly task: Task; readonly next: Task | undefined }[];
   /** Set if a page was scanned. `after` is undefined if it was the last one. */
   readonly scanned?:
-    { stamp: string; after: string | undefined; deleted: readonly string[] } | undefined;
+    | { stamp: string; after: string | undefined; deleted: readonly string[] }
+    | undefined;
   readonly processed: number;
 }
 

@@ -9,7 +9,13 @@ import { PayloadCipher } from './cipher.ts';
  * invalidates all issued strings of that kind.
  */
 export type TokenKind =
-  'context' | 'cursor' | 'bookmark' | 'session' | 'writeId' | 'userWriteId' | 'ticket';
+  | 'context'
+  | 'cursor'
+  | 'bookmark'
+  | 'session'
+  | 'writeId'
+  | 'userWriteId'
+  | 'ticket';
 
 const descriptions: Record<TokenKind, string> = {
   context: 'context for this key',

@@ -109,7 +109,8 @@ export interface AppliedWrite {
 }
 
 export type VerifiedExpectation =
-  Exclude<Expectation, { context: string }> | { readonly seen: Seen };
+  | Exclude<Expectation, { context: string }>
+  | { readonly seen: Seen };
 
 export interface PrepareWriteDeps {
   readonly coordinator: Deps;

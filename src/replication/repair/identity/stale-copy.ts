@@ -22,7 +22,8 @@ export interface StaleCopy {
  * - `join`: join `cells`. The presumed purged versions remain in the context, so the join drops them.
  */
 export type StaleCopyResolution =
-  { readonly kind: 'purge' } | { readonly kind: 'join'; readonly cells: readonly Cell[] };
+  | { readonly kind: 'purge' }
+  | { readonly kind: 'join'; readonly cells: readonly Cell[] };
 
 /** Decides how to treat the stale replica's cell. Returns undefined if it can be joined as usual. */
 export function resolveStaleCopy(

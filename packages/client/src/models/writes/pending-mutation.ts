@@ -119,7 +119,10 @@ export function planMutation(
     const kind = prefix as WriteKind;
     const input = inputOf(node, variables);
     const given = (kind === 'create' ? (input['id'] ?? args['expectedId']) : args['id']) as
-      string | number | null | undefined;
+      | string
+      | number
+      | null
+      | undefined;
     const id = String(given ?? timeOrderedId());
     if (!transaction) bindings.addKey(node, key, kind === 'create' ? timeOrderedKey : randomId);
     const isDraft = (given ?? undefined) === undefined || draftIds.includes(id);

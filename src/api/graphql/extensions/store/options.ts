@@ -113,7 +113,9 @@ export type DeleteManyOptions = Keyspace & CallOptions & { readonly keys: readon
 export type DeleteRangeOptions = Keyspace & CallOptions & Bounds & Forward;
 
 export type Expectation<T> =
-  { readonly absent: boolean } | { readonly value: T } | { readonly context: string };
+  | { readonly absent: boolean }
+  | { readonly value: T }
+  | { readonly context: string };
 
 export type CompareAndSetOptions<T> = Key &
   Session &

@@ -44,7 +44,9 @@ const bounds = ['lt', 'lte', 'gt', 'gte'] as const;
 const text = ['startsWith', 'contains'] as const;
 
 export type Operator =
-  (typeof equality | typeof bounds | typeof text)[number] | 'ignoreCase' | 'has';
+  | (typeof equality | typeof bounds | typeof text)[number]
+  | 'ignoreCase'
+  | 'has';
 
 /** Returns the operators of a field type. An embedded type has a nested filter instead. */
 export function operatorsOf(type: FieldType): readonly Operator[] {

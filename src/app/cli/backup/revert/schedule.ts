@@ -21,7 +21,8 @@ export interface ScheduleOptions {
 
 /** The reason why a change cannot be written until the key with the ID `on` has been. */
 type Wait = { readonly on: string } & (
-  { readonly kind: 'child' } | ({ readonly kind: 'duplicate' } & Duplicate)
+  | { readonly kind: 'child' }
+  | ({ readonly kind: 'duplicate' } & Duplicate)
 );
 
 const batchSize = 500;

@@ -178,8 +178,7 @@ function split(text: string, separator: string): readonly string[] {
     if (match !== undefined && skipSpaces(text, quoted.lastIndex) >= endFrom(quoted.lastIndex)) {
       end = endFrom(quoted.lastIndex);
       items.push(match.slice(1, -1).replaceAll(mark + mark, mark));
-    } else if (mark !== '"')
-      items.push(bare); // An apostrophe can begin a word.
+    } else if (mark !== '"') items.push(bare); // An apostrophe can begin a word.
     else
       throw new CellError(
         `item ${items.length + 1} of ${excerpt(text)} begins with a quotation mark, but does not end with one. Quote the entire item, and double the quotation marks inside it`,

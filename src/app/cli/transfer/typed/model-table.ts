@@ -36,7 +36,9 @@ export interface ModelOptions extends ColumnOptions, ValueFormat {
 
 /** One value of a row. A literal cell was quoted, so it is never null in a text field. Undefined is null. */
 export type Input =
-  { readonly json: string } | { readonly text: string; readonly isLiteral: boolean } | undefined;
+  | { readonly json: string }
+  | { readonly text: string; readonly isLiteral: boolean }
+  | undefined;
 
 interface Column {
   readonly name: string;
