@@ -413,7 +413,7 @@ export type Role =
   | 'WRITER';
 
 /**
- * Why data has no entries of its own in an index. The write succeeds, unless the index is unique.
+ * Why an index cannot hold the values of a key. The write succeeds, unless the index is unique.
  * Queries omit OBJECT, LIST and NOT_A_LIST. They find the other keys by reading each of them.
  */
 export type SkipReason =

@@ -122,7 +122,7 @@ function isLater(a: Dot, b: Dot, preferred: Dot | undefined): boolean {
   return prefersA === prefersB ? compareDots(a, b) > 0 : prefersA;
 }
 
-/** Of items with the same dot, the first wins. */
+/** If several items have the same dot, returns the first. */
 function latestOf<Item extends { readonly dot: Dot }>(
   items: readonly Item[],
   preferred: Dot | undefined,

@@ -139,7 +139,7 @@ export function relatedListOf(
   const index = model?.indexes.find(({ name }) => name === relation.index);
   const parentField = index?.fields[0];
   if (!model || !index || parentField === undefined) return undefined;
-  // The relation has no argument for the parent's field, so none of its own gives way to that name.
+  // The relation has no argument for the parent's field, so that field's name causes no argument to be renamed.
   const renamed = queryArguments.map((name): [string, unknown] => [
     argumentName(index, name),
     args[nameBeside(index.fields.slice(1), name)],
