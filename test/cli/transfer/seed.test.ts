@@ -21,6 +21,7 @@ const sdl = `
     authorId: ID! @createdBy
     createdAt: DateTime! @createdAt
     stars: Int! @counter
+    tags: [String!]
     author: Profile @belongsTo(field: "authorId")
   }
   type Profile @model { id: ID! name: String! @check(maxLength: 5, message: "Too long.") }`;
@@ -80,6 +81,7 @@ test.each([
     { Profile: [ada], Article: [article('a', { createdAt: '2026-01-01T10:00' })] },
     /Article "a": field "createdAt": .* has no time zone\.\n/,
   ],
+  [{ Profile: [ada], Article: [article('a', { tags: '{env:prod}' })] }, /may be a map\.\n/],
   [
     { Profile: [ada], Article: [article('a'), article('b', { slug: 'A' })] },
     'Article "b": "slug" must be unique, but record "a" has the same value.',

@@ -122,7 +122,10 @@ export class ListReader {
     this.#hasLists ||= !resemblesMap(unquoted);
     if (this.#hasLists) return;
     throw new CellError(
-      `${excerpt(text)} may be a map. If it is a Postgres array, pass --list-quotes double`,
+      withOptionAdvice(
+        `${excerpt(text)} may be a map`,
+        'If it is a Postgres array, pass --list-quotes double',
+      ),
     );
   }
 }
