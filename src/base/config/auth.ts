@@ -50,7 +50,7 @@ const apiKeySchema = z
   })
   .refine(({ role, keyspaces }) => role !== 'OPERATOR' || keyspaces === undefined, {
     path: ['keyspaces'],
-    message: 'cannot be set for an OPERATOR key, which can access all keyspaces',
+    error: 'cannot be set for an OPERATOR key, which can access all keyspaces',
   })
   .readonly();
 
@@ -123,7 +123,7 @@ const jwtSchema = z
   })
   .refine(({ jwksUrl, keys }) => (jwksUrl === undefined) !== (keys === undefined), {
     path: ['jwksUrl'],
-    message: 'set exactly one of jwksUrl and keys',
+    error: 'set exactly one of jwksUrl and keys',
   })
   .readonly();
 

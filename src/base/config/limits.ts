@@ -73,6 +73,6 @@ export const limitsSchema = z
   // Otherwise the largest allowed body would always fail with a retryable error.
   .refine(({ heldBytes = Infinity, bodyBytes = 1_048_576 }) => heldBytes >= 4 * bodyBytes, {
     path: ['heldBytes'],
-    message: 'must be at least four times bodyBytes',
+    error: 'must be at least four times bodyBytes',
   })
   .readonly();

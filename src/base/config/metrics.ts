@@ -23,6 +23,6 @@ export const metricsSchema = z
   })
   .refine(({ host, port }) => host === undefined || port !== undefined, {
     path: ['host'],
-    message: 'requires metrics.port',
+    error: 'requires metrics.port',
   })
   .readonly();

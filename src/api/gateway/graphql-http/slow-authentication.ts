@@ -56,6 +56,6 @@ export async function awaitAuthentication(
 /** Throws if the body is not one operation with a document. */
 function timeoutOf(body: string, timeouts: TimeoutRules): number {
   const { query, operationName, variables } = parseRequestBody(body);
-  const document = parse(String(query), { maxTokens: maxEarlyTokens, noLocation: true });
+  const document = parse(String(query), { maxLexicalTokens: maxEarlyTokens, noLocation: true });
   return operationTimeoutMs({ document, operationName, variables }, timeouts);
 }

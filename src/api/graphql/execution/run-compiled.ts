@@ -358,7 +358,6 @@ function isList(value: unknown): value is Iterable<unknown> {
 }
 
 function isPromise(value: unknown): value is Promise<unknown> {
-  return (
-    typeof value === 'object' && typeof (value as { then?: unknown } | null)?.then === 'function'
-  );
+  if (typeof value !== 'object' || value === null) return false;
+  return typeof (value as { then?: unknown }).then === 'function';
 }
