@@ -26,9 +26,9 @@ export default {
   reporters: ['default', '<rootDir>/test/support/jest/print-seed.js'],
   // Starting real databases and browsers is slow on a small machine.
   testTimeout: hasSlowTests ? 180_000 : 60_000,
-  // Tests with real databases spend half of their time waiting, so four workers keep two cores busy. Slow tests run
-  // browsers and gateways beside their worker; with four workers, these stall for seconds and miss real timeouts.
-  maxWorkers: hasSlowTests ? 3 : 4,
+  // Tests spend some of their time waiting, so three workers keep two cores busy. With more, each compiles the same code
+  // again, and browsers and gateways stall for seconds and miss real timeouts.
+  maxWorkers: 3,
   // A large worker on a busy machine needs more than the default 500 ms to exit.
   workerGracefulExitTimeout: 10_000,
   // The shared Postgres servers take a few seconds to stop after the last test.
