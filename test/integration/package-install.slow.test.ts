@@ -50,15 +50,16 @@ async function pack(...args: string[]): Promise<string> {
   return join(folder, output.trim().split('\n').at(-1)!);
 }
 
-/** Omits the test and lint tools, because npm installs all devDependencies of a git dependency, which takes minutes. */
+/** Omits what only tests, lint and examples need. npm installs all that for a git dependency, which takes minutes. */
 async function cloneRepository(): Promise<string> {
   const clone = join(folder, 'clone');
-  await run(folder, 'git', 'clone', '--quiet', top, clone);
+  await run(folder, 'git', 'clone', '--quiet', '--depth=1', `file://${top}`, clone);
   const manifest = JSON.parse(read(clone, 'package.json'));
   const builds = /^(@typescript\/native|@types\/node|esbuild|preact|@fontsource-variable\/.+)$/;
   const kept = Object.entries(manifest.devDependencies).filter(([name]) => builds.test(name));
   const devDependencies = Object.fromEntries(kept);
-  writeFileSync(join(clone, 'package.json'), JSON.stringify({ ...manifest, devDependencies }));
+  const reduced = { ...manifest, devDependencies, workspaces: ['packages/*'] };
+  writeFileSync(join(clone, 'package.json'), JSON.stringify(reduced));
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
   await run(clone, 'git', ...author, 'commit', '--no-verify', '--all', '--message', 'Fewer tools');
   return `git+file://${clone}`;
