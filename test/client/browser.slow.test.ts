@@ -85,7 +85,7 @@ import { eventually } from '../support/store.ts';
     const entryPoints = [fileURLToPath(new URL('browser-page.tsx', import.meta.url))];
     let built;
     [edge, browser, built] = await Promise.all([
-      startRealEdge(),
+      startRealEdge({}, { shared: true }),
       launchBrowser(),
       build({ entryPoints, bundle: true, write: false, jsx: 'automatic' }),
     ]);

@@ -17,7 +17,7 @@ import { startTcpProxy, type TcpProxy } from '../support/tcp-proxy.ts';
 let edge: RealEdge;
 let proxy: TcpProxy;
 beforeAll(async () => {
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   proxy = await startTcpProxy(edge.origin);
 }, 60_000);
 afterAll(async () => {

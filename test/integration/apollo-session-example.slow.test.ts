@@ -3,7 +3,7 @@ import { runProgram } from '../support/process.ts';
 import { startRealEdge, type RealEdge } from '../support/real-edge.ts';
 
 let edge: RealEdge;
-beforeAll(async () => void (edge = await startRealEdge()));
+beforeAll(async () => void (edge = await startRealEdge({}, { shared: true })));
 afterAll(() => edge.close());
 
 test('the Apollo Client example runs and prints its results', async () => {

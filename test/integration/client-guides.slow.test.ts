@@ -17,7 +17,7 @@ const directory = mkdtempSync(join(tmpdir(), 'quorate-client-guides-'));
 let edge: RealEdge;
 let browser: Browser | undefined;
 
-beforeAll(async () => void (edge = await startRealEdge()));
+beforeAll(async () => void (edge = await startRealEdge({}, { shared: true })));
 afterAll(async () => {
   await browser?.close();
   await edge.close();

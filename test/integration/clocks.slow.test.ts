@@ -11,7 +11,7 @@ let edge: RealEdge;
 const stores = [];
 
 beforeAll(async () => {
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
 }, 60_000);
 afterEach(async () => {
   jest.restoreAllMocks();

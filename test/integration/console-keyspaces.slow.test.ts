@@ -19,7 +19,7 @@ let opened = [];
 let tenants = 0;
 beforeAll(async () => {
   await updateConsole();
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   if (hasBrowser()) browser = await launchBrowser();
 });
 afterEach(async () => {

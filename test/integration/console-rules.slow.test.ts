@@ -19,7 +19,7 @@ let opened = [];
 let keyspaces = 0;
 beforeAll(async () => {
   await updateConsole();
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   adminKey = await createKey('ADMIN');
   if (hasBrowser()) browser = await launchBrowser();
 });

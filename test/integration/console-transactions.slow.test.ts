@@ -18,7 +18,7 @@ let browser;
 let opened = [];
 beforeAll(async () => {
   await updateConsole();
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   if (hasBrowser()) browser = await launchBrowser();
 });
 afterEach(async () => {

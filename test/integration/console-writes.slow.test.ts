@@ -10,7 +10,7 @@ let opened = [];
 let keyspaces = 0;
 beforeAll(async () => {
   await updateConsole();
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   if (hasBrowser()) browser = await launchBrowser();
 });
 afterEach(async () => {

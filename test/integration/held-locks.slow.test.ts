@@ -18,7 +18,7 @@ let gateway: AssembledStore;
 let hasty: AssembledStore;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ replicas: 3 });
+  cluster = await startTestCluster({ shared: true });
   gateway = openStore(cluster.replicas);
   await waitUntilHealthy(gateway);
   await gateway.store.createKeyspace(me, keyspace, {});

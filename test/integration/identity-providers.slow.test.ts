@@ -31,7 +31,7 @@ async function start(auth = {}) {
 }
 
 beforeAll(async () => {
-  [cluster, mock] = await Promise.all([startTestCluster(), startProvider()]);
+  [cluster, mock] = await Promise.all([startTestCluster({ shared: true }), startProvider()]);
   issuer = mock.publish('/', [key.jwk]);
   [one, two] = [await start(), await start()];
 });

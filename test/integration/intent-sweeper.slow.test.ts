@@ -27,7 +27,7 @@ async function rows() {
   return [...new Set(texts)].sort();
 }
 
-beforeAll(async () => void (cluster = await startTestCluster()));
+beforeAll(async () => void (cluster = await startTestCluster({ shared: true })));
 afterAll(async () => {
   await Promise.all(gateways.map((gateway) => gateway.close()));
   await cluster.stop();

@@ -8,7 +8,7 @@ let edge;
 let other;
 let client;
 beforeAll(async () => {
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   other = await edge.another();
   client = createClient({ url: edge.socketUrl, webSocketImpl: WebSocket, retryAttempts: 0 });
   await mutate('createKeyspace(input: { name: "tasks" }) { id }');

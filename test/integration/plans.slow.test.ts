@@ -30,7 +30,7 @@ import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 let cluster: TestCluster;
 let client: pg.Client;
 beforeAll(async () => {
-  cluster = await startTestCluster({ replicas: 1 });
+  cluster = await startTestCluster({ replicas: 1, shared: true });
   const [replica] = cluster.replicas;
   const forced =
     '-c enable_hashjoin=off -c enable_mergejoin=off -c enable_seqscan=off -c plan_cache_mode=force_generic_plan';

@@ -30,7 +30,7 @@ beforeAll(async () => {
     { tenant: 'demo', name: 'demo' },
     { tenant: 'demo', name: 'lists', conflicts: 'MERGE' as const },
   ];
-  edge = await startRealEdge({ keyspaces });
+  edge = await startRealEdge({ keyspaces }, { shared: true });
   await eventually(() => write(edge.url), 60_000);
   const other = await edge.another();
   await eventually(() => write(other.url), 60_000);

@@ -4,7 +4,7 @@ import { send } from '../support/edge.ts';
 import { startRealEdge } from '../support/real-edge.ts';
 
 let plain;
-beforeAll(async () => void (plain = await startRealEdge()), 120_000);
+beforeAll(async () => void (plain = await startRealEdge({}, { shared: true })), 120_000);
 afterAll(() => plain?.close());
 
 const fields = '{ replicationFactor regions { region copies } targetRegions { region copies } }';

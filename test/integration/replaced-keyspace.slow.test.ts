@@ -8,7 +8,7 @@ let edge;
 let other;
 const clients = [];
 beforeAll(async () => {
-  edge = await startRealEdge();
+  edge = await startRealEdge({}, { shared: true });
   other = await edge.another();
 });
 afterAll(async () => {
