@@ -2,7 +2,7 @@ import { defineConfig } from 'oxlint';
 
 const source = ['src/**/*.ts', 'packages/*/src/**/*.ts', 'console/src/**/*.{ts,tsx}'];
 
-// With the category "correctness", these three lists make up the strictest preset of typescript-eslint.
+// Most of these rules come from the preset `strictTypeChecked` of typescript-eslint. The category "correctness" has others.
 const eslintNames = `
   eqeqeq no-array-constructor no-case-declarations no-console no-empty no-fallthrough no-prototype-builtins
   no-regex-spaces no-unexpected-multiline no-useless-constructor no-var object-shorthand prefer-const
@@ -82,14 +82,21 @@ export default defineConfig({
   rules: {
     ...enable(eslintNames),
     ...enable(typescriptNames, 'typescript/'),
-    // Only the source and the server example are type-checked. Tests and tooling are linted without type information.
+    // Only the source and the server example are linted with type information.
     ...Object.fromEntries(Object.keys(typedRules).map((name) => [name, 'off'])),
     'typescript/require-array-sort-compare': 'off',
-    // The built-in version of this rule overlooks the next round of a loop.
+    // The built-in version of this rule overlooks the next iteration of a loop.
     'eslint-js/no-useless-assignment': 'error',
     'typescript/ban-ts-comment': ['error', { minimumDescriptionLength: 10 }],
     'typescript/consistent-type-imports': ['error', { fixStyle: 'inline-type-imports' }],
-    'no-unused-vars': ['error', { argsIgnorePattern: '^_', ignoreRestSiblings: true }],
+    'no-unused-vars': [
+      'error',
+      { argsIgnorePattern: '^_', ignoreRestSiblings: true, reportVarsOnlyUsedAsTypes: true },
+    ],
+    'no-irregular-whitespace': [
+      'error',
+      { skipTemplates: false, skipRegExps: false, skipJSXText: false },
+    ],
   },
   overrides: [
     { files: [...source, 'examples/server/*.ts'], rules: typedRules },
@@ -147,7 +154,7 @@ export default defineConfig({
       },
     },
     {
-      files: ['*.{js,ts}', '.ci/*.ts', 'bench/**', 'examples/**', 'scripts/**'],
+      files: ['./*.{js,ts}', '.ci/*.ts', 'bench/**', 'examples/**', 'scripts/**'],
       rules: { 'no-console': 'off' },
     },
     {

@@ -21,7 +21,12 @@ const cases = [
   ['test/h.test.ts', "test('x', () => { if (!hasBrowser()) return; run(); });", [restricted]],
   ['test/i.test.ts', 'jest.retryTimes(2);', [restricted]],
   ['test/j.test.ts', 'const unused = 1;', ['eslint(no-unused-vars)']],
-  ['scripts/k.js', 'export const value = misspelled;', ['eslint(no-undef)']],
+  ['src/k.ts', 'console.log(1);', ['eslint(no-console)']],
+  ['test/l.test.ts', 'console.log(1);', ['eslint(no-console)']],
+  ['m.ts', 'console.log(1);', []],
+  ['src/n.ts', 'export const text = `a\u00a0b`;', ['eslint(no-irregular-whitespace)']],
+  ['src/o.ts', 'const list = [1]; export type List = typeof list;', ['eslint(no-unused-vars)']],
+  ['scripts/p.js', 'export const value = misspelled;', ['eslint(no-undef)']],
 ];
 
 const project = mkdtempSync(join(tmpdir(), 'quorate-lint-'));
