@@ -26,8 +26,8 @@ export default {
   reporters: ['default', '<rootDir>/test/support/jest/print-seed.js'],
   // Starting real databases and browsers is slow on a small machine.
   testTimeout: hasSlowTests ? 180_000 : 60_000,
-  // Tests spend some of their time waiting, so three workers keep two cores busy. With more, each compiles the same code
-  // again, and browsers and gateways stall for seconds and miss real timeouts.
+  // Tests spend some of their time waiting, so three workers keep two cores busy. With four, browsers and gateways stall
+  // for seconds and miss real timeouts. The V8 flags in `npm test` make each worker spend less time on garbage collection.
   maxWorkers: 3,
   // A large worker on a busy machine needs more than the default 500 ms to exit.
   workerGracefulExitTimeout: 10_000,

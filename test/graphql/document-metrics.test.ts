@@ -11,7 +11,7 @@ test('the standard introspection query is within the default limits', () => {
     oneOf: true,
   };
   const { depth, cost } = measureDocument(
-    parse(getIntrospectionQuery(options), { maxTokens: defaultLimits.tokens }),
+    parse(getIntrospectionQuery(options), { maxLexicalTokens: defaultLimits.tokens }),
   );
   expect(depth).toBeLessThanOrEqual(defaultLimits.depth);
   expect(cost).toBeLessThanOrEqual(defaultLimits.cost);

@@ -50,7 +50,7 @@ async function pack(...args: string[]): Promise<string> {
   return join(folder, output.trim().split('\n').at(-1)!);
 }
 
-/** Omits what only tests, lint and examples need. npm installs all that for a git dependency, which takes minutes. */
+/** Omits the dependencies of tests, linters and examples, because npm takes minutes to install them for a git URL. */
 async function cloneRepository(): Promise<string> {
   const clone = join(folder, 'clone');
   await run(folder, 'git', 'clone', '--quiet', '--depth=1', `file://${top}`, clone);

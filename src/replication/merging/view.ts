@@ -122,7 +122,7 @@ function isLater(a: Dot, b: Dot, preferred: Dot | undefined): boolean {
   return prefersA === prefersB ? compareDots(a, b) > 0 : prefersA;
 }
 
-/** If several items have the same dot, returns the first. */
+/** Returns the latest item, or the first of several with the same dot. */
 function latestOf<Item extends { readonly dot: Dot }>(
   items: readonly Item[],
   preferred: Dot | undefined,
