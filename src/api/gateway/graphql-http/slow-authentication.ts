@@ -56,6 +56,7 @@ export async function awaitAuthentication(
 /** Throws if the body is not one operation with a document. */
 function timeoutOf(body: string, timeouts: TimeoutRules): number {
   const { query, operationName, variables } = parseRequestBody(body);
-  const document = parse(String(query), { maxLexicalTokens: maxEarlyTokens, noLocation: true });
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- an application may force an older graphql, which ignores the new name
+  const document = parse(String(query), { maxTokens: maxEarlyTokens, noLocation: true });
   return operationTimeoutMs({ document, operationName, variables }, timeouts);
 }

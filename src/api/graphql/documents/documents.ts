@@ -138,7 +138,8 @@ function parseWithLimits(source: string, limits: DocumentLimits): DocumentNode {
     const noLocation =
       bytes > maxLocatedLines &&
       source.split(/\r\n?|\n/, maxLocatedLines).length === maxLocatedLines;
-    return parse(source, { maxLexicalTokens: limits.tokens, noLocation });
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- an application may force an older graphql, which ignores the new name
+    return parse(source, { maxTokens: limits.tokens, noLocation });
   } catch (error) {
     if (error instanceof RangeError) throw tooLargeError('depth', limits.depth, undefined);
     if (!(error instanceof GraphQLError)) throw error;
