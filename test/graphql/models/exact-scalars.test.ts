@@ -224,19 +224,25 @@ test.each([false, true])(
       await put('Author', 'a', { name: 'Ada' });
       await put('Post', '1', { authorId: 'a', editorIds: ['a', 'x'] });
       await put('Post', '2', { authorId: 'x', editorIds: ['a'] });
-      const query =
-        '{ a: posts { nodes { author { id } } } b: posts { nodes { editors { id } } } }';
-      const missing = await run(query, { as: user('ada'), compiled });
-      expect(missing.data).toEqual({
-        a: { nodes: [{ author: { id: 'a' } }, null] },
-        b: { nodes: [null, { editors: [{ id: 'a' }] }] },
-      });
-      expect(missing.errors.map(({ extensions }) => extensions)).toMatchObject([
-        { code: 'NOT_FOUND', key: 'x', relation: expect.any(String) },
-        { code: 'NOT_FOUND', key: 'x', relation: expect.any(String) },
+      // In one query, the order of the errors would depend on which read ends first.
+      const readEach = () =>
+        Promise.all(
+          ['author', 'editors'].map((relation) =>
+            run(`{ posts { nodes { ${relation} { id } } } }`, { as: user('ada'), compiled }),
+          ),
+        );
+      const missing = await readEach();
+      expect(missing.map(({ data }) => data.posts.nodes)).toEqual([
+        [{ author: { id: 'a' } }, null],
+        [null, { editors: [{ id: 'a' }] }],
       ]);
+      for (const { errors } of missing)
+        expect(errors).toMatchObject([
+          { extensions: { code: 'NOT_FOUND', key: 'x', relation: expect.any(String) } },
+        ]);
       await put('Author', 'x', { name: 'hidden' });
-      expect((await run(query, { as: user('ada'), compiled })).text).toBe(missing.text);
+      const hidden = await readEach();
+      expect(hidden.map(({ text }) => text)).toEqual(missing.map(({ text }) => text));
     }),
 );
 
