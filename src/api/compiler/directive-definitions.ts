@@ -5,6 +5,7 @@ directive @model(
   conflicts: ConflictPolicy
   resolve: ResolveRule
   partitioner: Partitioner
+  partitionBy: String
   replicationFactor: Int
   regions: [RegionCopiesInput!]
   leaderRegion: String

@@ -62,7 +62,12 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
   const hasRenamedFields = [named.fields, ...Object.values(named.objects)]
     .flat()
     .some(({ storedAs }) => storedAs);
-  const apiShape = { ...named, name, ...(cascades && { cascades }) };
+  const apiShape = {
+    ...named,
+    name,
+    ...(cascades && { cascades }),
+    ...(named.partitionBy !== undefined && { partitionBy: member(named.partitionBy) }),
+  };
   const former = formerNames(declaration).map((type) => formerModelNames(type, model, deps));
   const isLww = model.settings['conflicts'] === 'LAST_WRITE_WINS';
   return {

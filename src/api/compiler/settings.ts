@@ -15,9 +15,12 @@ export function readSettings(
   indexes: readonly ModelIndex[],
   problems: Problems,
 ): ModelSettings {
-  const given = [...(object.model?.args ?? [])].filter(([name]) => name !== 'plural');
+  const given = [...(object.model?.args ?? [])].filter(
+    ([name]) => name !== 'plural' && name !== 'partitionBy',
+  );
   const settings: Record<string, ModelSettings[string]> = {
     conflicts: 'MERGE',
+    ...(object.model?.args.has('partitionBy') && { partitioner: 'RANGE' }),
     ...Object.fromEntries(given.map(([name, { value }]) => [name, value])),
   };
   const positionOf = (name: string): Position =>

@@ -3,6 +3,7 @@ import type { Field, RecordShape } from '../../data/models/model.ts';
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import { schemaLimits } from './limits.ts';
+import { readPartition } from './partitions.ts';
 import type { Problems } from './problems.ts';
 
 const fieldsOf = ({ stored }: ObjectDeclaration): readonly Field[] =>
@@ -76,5 +77,6 @@ export function shapeOf(
     ...(findDirective(model.fields.get('id')?.directives ?? [], 'generated') && {
       isGenerated: true,
     }),
+    ...readPartition(model, problems),
   };
 }

@@ -88,6 +88,8 @@ export interface RecordShape {
   readonly impliesDefaults?: true;
   /** From `@generated`: a USER cannot choose a record's ID. */
   readonly isGenerated?: true;
+  /** From `@model(partitionBy:)`: the stored name of the field whose `partitionPrefix` starts each record's ID. */
+  readonly partitionBy?: string;
   /** From `@belongsTo(onDelete:)`. Absent if there are none. */
   readonly cascades?: readonly Cascade[];
   /** Set if some model's `cascades` refer to this one. */

@@ -54,8 +54,9 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
 
 /** Returns true if a release below gateway level 12 and backup format 12 would not enforce the definitions. */
 export function usesModelSafeguards(definitions: Definitions): boolean {
-  return shapesIn(definitions).some(({ fields, objects }) =>
-    [fields, ...Object.values(objects)].flat().some(limitsItems),
+  return shapesIn(definitions).some(
+    ({ fields, objects, partitionBy }) =>
+      partitionBy !== undefined || [fields, ...Object.values(objects)].flat().some(limitsItems),
   );
 }
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { toIndexInput } from '../../../replication/indexing/definition.ts';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
+import { partitionSplitKeys } from '../../models/partition.ts';
 import type { RegionCopies } from '../../../replication/placement/regions.ts';
 import { hasUnstartedCascade, withCascadeStarts } from '../../metadata/keyspaces/link.ts';
 import { preparedCascadesAfter } from '../../metadata/keyspaces/prepared-cascades.ts';
@@ -81,9 +82,10 @@ export function targetFor(
         leaderRegion: declared.replication === 'LEADER' ? existing.leaderRegion : undefined,
       }
     : { regions: declared.replicationFactor === undefined ? defaultRegions : undefined };
+  const splits = shape.partitionBy === undefined ? {} : { splitKeys: partitionSplitKeys };
   const modelIndexes = indexes.map(({ name }) => name);
   const modeled = settingsWithDefaults(
-    { ...placement, ...declared, rules, model: shape, modelIndexes },
+    { ...splits, ...placement, ...declared, rules, model: shape, modelIndexes },
     existing?.replicationFactor ?? defaultFactor,
   );
   const fixedFields = fixedFieldsAfter(existing, modeled);

@@ -79,7 +79,7 @@ export interface Mutation {
 export function plan(gateway: Gateway, model: Model, mutation: Mutation): TransactionWrite {
   const { action, user, idempotencyKey } = mutation;
   const context = { ...gateway.assembled.deps, principal: callerOf(user) };
-  const generateId = (input: string) =>
-    newRecordId(context, { shape: model.shape, idempotencyKey, input });
+  const generateId = (creation) =>
+    newRecordId(context, { ...creation, shape: model.shape, idempotencyKey });
   return { ...planWrite({ name: action, model, action }, mutation, generateId), idempotencyKey };
 }

@@ -8,7 +8,7 @@ import { orUndefined } from '../../resolvers/arguments.ts';
 import type { RootField } from '../root-field.ts';
 import { toPayload, type RecordResult } from './payload.ts';
 import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
-import { newRecordId } from './record-id.ts';
+import { newRecordId, type GenerateId } from './record-id.ts';
 import { isTransaction } from './transaction-directive.ts';
 import { transactionResult } from './transaction.ts';
 import { withInputNames } from './renamed-input.ts';
@@ -40,8 +40,8 @@ function writeRecord(
   { call, context, info }: { call: Call; context: RequestContext; info: GraphQLResolveInfo },
 ): Promise<RecordResult> {
   const idempotencyKey = orUndefined(args.idempotencyKey);
-  const generateId = (input: string, expectedId: string | undefined) =>
-    newRecordId(context, { shape: mutation.model.shape, idempotencyKey, input, expectedId });
+  const generateId: GenerateId = (creation) =>
+    newRecordId(context, { ...creation, shape: mutation.model.shape, idempotencyKey });
   const write = {
     ...planWrite(mutation, args, generateId),
     idempotencyKey,

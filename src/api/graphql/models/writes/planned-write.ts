@@ -6,7 +6,7 @@ import { checkKey } from '../../../../data/metadata/keyspaces/key-checks.ts';
 import type { TransactionWrite } from '../../../../data/service/store.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';
-import { canonicalInput, timeOfKey, unexpectedIdError } from './record-id.ts';
+import { canonicalInput, timeOfKey, unexpectedIdError, type GenerateId } from './record-id.ts';
 import { toStoredInput } from './renamed-input.ts';
 
 /** A generated root field of `Mutation`. */
@@ -32,7 +32,7 @@ export interface MutationArguments {
 export function planWrite(
   { model, action }: TypedMutation,
   args: MutationArguments,
-  generateId: (input: string, expectedId: string | undefined) => string,
+  generateId: GenerateId,
 ): TransactionWrite {
   const { name: keyspace, shape } = model;
   const { input: given = {} } = args;
@@ -45,7 +45,10 @@ export function planWrite(
       throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
     // A client hashes the names that it sends, also if it queued the creation before a rename.
     const hashed = shape.isGenerated ? canonicalInput({ ...given, id: undefined }) : '';
-    const key = id === undefined ? generateId(hashed, expectedId) : checkKey(id, 'input.id');
+    const key =
+      id === undefined
+        ? generateId({ input: hashed, value, expectedId })
+        : checkKey(id, 'input.id');
     const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
     const record = { action, shape, isKeyGenerated: id === undefined, keyTimeMs };
     return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };

@@ -3,6 +3,8 @@ import { StoreError } from '../../../../base/errors.ts';
 import { RawJson } from '../../../../base/json/raw.ts';
 import { byName, canonicalText, objectText } from '../../../../base/json/tree.ts';
 import type { RecordShape } from '../../../../data/models/model.ts';
+import { prefixOfRecord } from '../../../../data/models/partition.ts';
+import { authorOf, completeRecord } from '../../../../data/service/records/protected-write.ts';
 import { userIdOf } from '../../../../security/tenancy/principal.ts';
 import type { RequestContext } from '../../request-context.ts';
 
@@ -11,6 +13,8 @@ export interface Creation {
   readonly shape: RecordShape;
   /** The result of `canonicalInput`. Only a `@generated` ID depends on it. */
   readonly input: string;
+  /** The record's JSON text, without the fields that the gateway sets. */
+  readonly value: string;
   /** The ID that the client computed, and may already have used. */
   readonly expectedId?: string | undefined;
   readonly idempotencyKey: string | undefined;
@@ -18,13 +22,17 @@ export interface Creation {
   readonly alias?: string | undefined;
 }
 
+/** Returns the ID for the part of a creation that its mutation's arguments determine. */
+export type GenerateId = (creation: Pick<Creation, 'input' | 'value' | 'expectedId'>) => string;
+
 const uuidV7 = /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i;
 
 type IdContext = Pick<RequestContext, 'clock' | 'random' | 'principal'>;
 
 /**
  * Returns the ID of a new record: a UUID, or a time and a 128-bit hash if the model has `@generated`. It sorts by time
- * if the creation has no idempotency key, or if that key is a UUID of version 7.
+ * if the creation has no idempotency key, or if that key is a UUID of version 7. With `partitionBy`, the prefix of
+ * the record's partition comes first.
  *
  * With an idempotency key, the ID depends only on the request, so that a retry on any gateway reaches the same record.
  * The gateway's clock can therefore play no part. Clients compute `@generated` IDs too, and store them in their
@@ -34,7 +42,7 @@ type IdContext = Pick<RequestContext, 'clock' | 'random' | 'principal'>;
  */
 export function newRecordId(context: IdContext, creation: Creation): string {
   const { shape, idempotencyKey, expectedId } = creation;
-  const id = computeId(context, creation);
+  const id = prefixOf(context, creation) + computeId(context, creation);
   if (expectedId === undefined || expectedId === id) return id;
   if (idempotencyKey === undefined)
     throw unexpectedIdError(expectedId, 'needs an idempotencyKey, from which the ID is computed.');
@@ -64,6 +72,13 @@ export function canonicalInput(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalInput).join(',')}]`;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return objectText(members.sort(byName).map(([name, member]) => [name, canonicalInput(member)]));
+}
+
+function prefixOf({ principal }: IdContext, { shape, value }: Creation): string {
+  if (shape.partitionBy === undefined) return '';
+  // The partition field can be the author. It cannot be a time.
+  const { sub } = authorOf(principal);
+  return prefixOfRecord(shape, completeRecord(shape, value, { before: undefined, sub, nowMs: 0 }));
 }
 
 function computeId(

@@ -7,7 +7,7 @@ import type { RequestContext } from '../../request-context.ts';
 import { linearizable, orUndefined } from '../../resolvers/arguments.ts';
 import type { RecordResult } from './payload.ts';
 import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
-import { newRecordId } from './record-id.ts';
+import { newRecordId, type GenerateId } from './record-id.ts';
 import { transactionIdempotencyKey, untypedFieldError } from './transaction-directive.ts';
 import { withInputNames } from './renamed-input.ts';
 
@@ -70,8 +70,8 @@ function planSteps(request: TransactionRequest, idempotencyKey: string | undefin
     const { name: model, shape } = mutation.model;
     try {
       authorizeKeyspace(context.principal, model);
-      const generateId = (input: string, expectedId: string | undefined) =>
-        newRecordId(context, { shape, idempotencyKey, alias, input, expectedId });
+      const generateId: GenerateId = (creation) =>
+        newRecordId(context, { ...creation, shape, idempotencyKey, alias });
       const args = argumentsOf(node, info);
       const write = planWrite(
         mutation,
