@@ -37,6 +37,8 @@ describe('parseSelector', () => {
     [{ key: 'a', prefix: 'a' }, 'key'],
     [{ prefix: 'a', from: 'a' }, 'key'],
     [{ key: '' }, 'key'],
+    [{ keyPrefix: 'a' }, 'keyPrefix'],
+    [{ index: 'i', keyPrefix: '\ud800' }, 'keyPrefix'],
     [{ key: 'a\0' }, 'key'],
     [{ prefix: '\ud800' }, 'prefix'],
     [{ from: 'é'.repeat(513) }, 'from'],

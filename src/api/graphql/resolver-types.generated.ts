@@ -1467,6 +1467,7 @@ export type SubscriptionChangesArgs = {
   fromValue?: InputMaybe<Scalars['JSON']['input']>;
   index?: InputMaybe<Scalars['String']['input']>;
   key?: InputMaybe<Scalars['String']['input']>;
+  keyPrefix?: InputMaybe<Scalars['String']['input']>;
   keys?: InputMaybe<ReadonlyArray<Scalars['String']['input']>>;
   keyspace: Scalars['String']['input'];
   prefix?: InputMaybe<Scalars['String']['input']>;

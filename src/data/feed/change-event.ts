@@ -54,6 +54,8 @@ export interface ChangesArguments {
   readonly fromValue?: string | null | undefined;
   /** Like `to`, for a bound of any type, as JSON text. */
   readonly toValue?: string | null | undefined;
+  /** With `index`: selects only the keys with this prefix. */
+  readonly keyPrefix?: string | null | undefined;
   /** Resumes after an event of a subscription to the same keys. The cursor works at any gateway. */
   readonly after?: string | null | undefined;
   /** If true, the current entries are sent first. */

@@ -111,12 +111,8 @@ async function requireIndexedKeyspace(
   const known = findIndex(cached, index);
   if (known && !known.failure) return cached;
   const level = readLevelOf(feedLevelOf(cached, args));
-  await deps.store.find(
-    caller,
-    { keyspace: cached.name, index, first: 0 },
-    { level },
-    { bypassesCache: true },
-  );
+  const probe = { keyspace: cached.name, index, keyPrefix: args.keyPrefix ?? undefined, first: 0 };
+  await deps.store.find(caller, probe, { level }, { bypassesCache: true });
   return requireKeyspace(deps, caller, args.keyspace);
 }
 

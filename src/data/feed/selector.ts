@@ -12,7 +12,7 @@ import type { ChangesArguments } from './change-event.ts';
 
 /**
  * The keys that a subscription follows: one key, a list or a range. A prefix or a whole keyspace is also a range, and a
- * live query's range is the whole keyspace.
+ * live query's range is that of its key prefix.
  */
 export interface Selector extends KeyRange {
   /** Set only for a single key. */
@@ -35,15 +35,18 @@ export function parseSelector(
 ): Selector {
   checkCombination(args);
   const { key, keys, index } = args;
-  if (typeof index === 'string') return { ...keyspace, key: undefined, from: '', to: undefined };
+  if (typeof index === 'string')
+    return { ...keyspace, key: undefined, ...parsePrefix(args.keyPrefix ?? '', 'keyPrefix') };
   if (keys) return { ...keyspace, key: undefined, ...parseKeys(keys) };
   if (typeof key !== 'string') return { ...keyspace, key: undefined, ...parseRange(args) };
   checkKey(key);
   return { ...keyspace, key, from: key, to: keyAfter(key) };
 }
 
+export type QueryConditions = Conditions & { readonly keyPrefix?: string | undefined };
+
 /** Returns the conditions of a live query, as `find` takes them. */
-export function parseConditions(args: ChangesArguments): Conditions {
+export function parseConditions(args: ChangesArguments): QueryConditions {
   const toJson = (text: string | null | undefined) =>
     typeof text === 'string' ? JSON.stringify(text) : undefined;
   return {
@@ -51,6 +54,7 @@ export function parseConditions(args: ChangesArguments): Conditions {
     prefix: args.prefix ?? undefined,
     from: args.fromValue ?? toJson(args.from),
     to: args.toValue ?? toJson(args.to),
+    keyPrefix: args.keyPrefix ?? undefined,
   };
 }
 
@@ -86,6 +90,8 @@ function checkCombination(args: ChangesArguments): void {
     if (other) throw badInput(`Pass either "${name}" or "${other}", not both.`, name);
   }
   if (has('index')) return;
+  if (has('keyPrefix'))
+    throw badInput('Argument "keyPrefix" needs "index". Without one, use "prefix".', 'keyPrefix');
   const stray = (['equal', 'fromValue', 'toValue'] as const).find(has);
   if (stray)
     throw badInput(`Argument "${stray}" selects by indexed values, so it needs "index".`, stray);
@@ -106,11 +112,13 @@ function parseKeys(listed: readonly string[]): Pick<Selector, 'keys' | 'from' | 
   return { keys, from: keys[0] ?? '', to: keyAfter(keys.at(-1) ?? '') };
 }
 
+function parsePrefix(prefix: string, name: ArgumentName): Pick<Selector, 'from' | 'to'> {
+  const { from = '', to } = prefixBounds(checkBound(prefix, name));
+  return { from, to };
+}
+
 function parseRange({ prefix, from, to }: ChangesArguments): Pick<Selector, 'from' | 'to'> {
-  if (typeof prefix === 'string') {
-    const { from: first = '', to: end } = prefixBounds(checkBound(prefix, 'prefix'));
-    return { from: first, to: end };
-  }
+  if (typeof prefix === 'string') return parsePrefix(prefix, 'prefix');
   if (typeof from === 'string') checkBound(from, 'from');
   if (typeof to === 'string') checkBound(to, 'to');
   if (typeof to === 'string' && compareKeys(from ?? '', to) >= 0) {
@@ -139,7 +147,8 @@ export function matchesKey(selector: Selector, key: string): boolean {
 export function cursorBinding(selector: Selector): readonly string[] {
   const { tenant, storageName, from, to, keys, selection } = selector;
   if (keys) return [tenant, storageName, digestOfKeys(keys), 'keys'];
-  if (selection) return [tenant, storageName, describe(selection), 'index'];
+  if (selection)
+    return [tenant, storageName, describe(selection), 'index', ...(from ? [from] : [])];
   return [tenant, storageName, from, to === undefined ? 'open' : `to ${to}`];
 }
 

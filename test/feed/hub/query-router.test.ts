@@ -12,7 +12,13 @@ function routerWith(values) {
   const router = new QueryRouter(clock);
   const routes = values.map((value) => {
     const selection = select(index, { equal: [JSON.stringify(value)] });
-    return router.open(value, { tenant: 't', storageName: 'k', selection, merges: false });
+    return router.open(value, {
+      tenant: 't',
+      storageName: 'k',
+      from: '',
+      selection,
+      merges: false,
+    });
   });
   const route = (key, cell) => [...router.route('A', changeOf(key, cell))].sort();
   return { router, routes, route };
@@ -38,7 +44,9 @@ test('routing a change reads the bounds of few of 10,000 queries', () => {
   for (let n = 0; n < 10_000; n++) {
     const bounds = select(index, { equal: [`"user${n}"`] });
     const selection = new Proxy(bounds, { get: (target, name) => (touched.add(n), target[name]) });
-    router.open(n, { tenant: 't', storageName: 'k', selection, merges: false }).follow(`key${n}`);
+    router
+      .open(n, { tenant: 't', storageName: 'k', from: '', selection, merges: false })
+      .follow(`key${n}`);
   }
   expect(touched.size).toBe(10_000);
   touched.clear();

@@ -4,7 +4,7 @@ import type { IndexCatalog, IndexDefinition } from '../../../replication/indexin
 import { contains, type Selection } from '../../../replication/indexing/selection.ts';
 import { allTermsOf } from '../../../replication/indexing/terms.ts';
 import { refName } from '../../../replication/replica/cell-ref.ts';
-import type { Change, ChangedKey } from '../../../replication/replica/change-source.ts';
+import type { Change, KeyRange } from '../../../replication/replica/change-source.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { Limiter } from '../../../base/runtime/limiter.ts';
 import { withoutIntent } from '../../../replication/transactions/lock-changes.ts';
@@ -12,7 +12,7 @@ import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import { RangeIndex } from '../../../replication/placement/range-index.ts';
 import { RecentReports, type Reports } from './recent-reports.ts';
 
-export interface RoutedQuery extends Omit<ChangedKey, 'key'> {
+export interface RoutedQuery extends KeyRange {
   readonly selection: Selection;
   /** True in a MERGE keyspace. */
   readonly merges: boolean;
@@ -22,7 +22,7 @@ export interface RoutedQuery extends Omit<ChangedKey, 'key'> {
 export interface Route {
   follow(key: string): void;
   unfollow(key: string): void;
-  /** Follows every key of the keyspace, until `close`. */
+  /** Follows every key of the query's range, until `close`. */
   followAll(): void;
   /** Returns whether the change has a selected term, whatever its expiry. A prepared value does not count. */
   matches(change: Change): boolean;
@@ -39,7 +39,9 @@ export class QueryRouter<T> {
   /** Limits the reads of single keys. It is not the catch-up limiter, so slow reads do not delay new subscriptions. */
   readonly readLimiter = new Limiter({ maxRunning: 32, maxQueued: 30_000 });
   readonly #clock: Pick<Clock, 'nowMs'>;
-  readonly #keyspaces = new Map<string, KeyspaceQueries<T>>();
+  /** By keyspace and key prefix. */
+  readonly #groups = new Map<string, QueryGroup<T>>();
+  readonly #keyspaces = new Map<string, RangeIndex<QueryGroup<T>>>();
   readonly #recent = new RecentReports();
 
   constructor(clock: Pick<Clock, 'nowMs'>) {
@@ -47,12 +49,16 @@ export class QueryRouter<T> {
   }
 
   /** A member can have one open route. A closed route ignores calls, so it cannot affect the member's next one. */
-  open(member: T, { tenant, storageName, selection, merges }: RoutedQuery): Route {
-    const name = refName({ tenant, storageName, key: '' });
-    const queries = this.#keyspaces.get(name) ?? new KeyspaceQueries<T>(merges, this.#horizonUs());
-    this.#keyspaces.set(name, queries);
+  open(member: T, { tenant, storageName, from, to, selection, merges }: RoutedQuery): Route {
+    const keyspace = refName({ tenant, storageName, key: '' });
+    const name = refName({ tenant, storageName, key: from });
+    const queries = this.#groups.get(name) ?? new QueryGroup<T>(merges, this.#horizonUs());
+    const groups = this.#keyspaces.get(keyspace) ?? new RangeIndex<QueryGroup<T>>();
+    this.#groups.set(name, queries);
+    this.#keyspaces.set(keyspace, groups);
+    groups.add(queries, { from, to });
     queries.add(member, selection);
-    let open: KeyspaceQueries<T> | undefined = queries;
+    let open: QueryGroup<T> | undefined = queries;
     return {
       follow: (key) => open?.follow(member, key),
       unfollow: (key) => open?.unfollow(member, key),
@@ -65,7 +71,10 @@ export class QueryRouter<T> {
         if (!open) return;
         open = undefined;
         queries.remove(member, selection);
-        if (queries.isEmpty) this.#keyspaces.delete(name);
+        if (!queries.isEmpty) return;
+        this.#groups.delete(name);
+        groups.delete(queries);
+        if (groups.size === 0) this.#keyspaces.delete(keyspace);
         if (this.#keyspaces.size === 0) this.#recent.clear();
       },
     };
@@ -74,16 +83,17 @@ export class QueryRouter<T> {
   route(replica: string, change: Change): Iterable<T> {
     if (this.#keyspaces.size === 0) return noMembers;
     const { tenant, storageName } = change;
-    const queries = this.#keyspaces.get(refName({ tenant, storageName, key: '' }));
-    if (!queries) return noMembers;
+    const groups = this.#keyspaces.get(refName({ tenant, storageName, key: '' }))?.find(change.key);
+    if (!groups?.length) return noMembers;
     const reports = this.#recent.add(replica, change);
-    return queries.route(change, reports.get(replica) ?? change.cell, reports);
+    const cell = reports.get(replica) ?? change.cell;
+    return groups.flatMap((queries) => [...queries.route(change, cell, reports)]);
   }
 
   /** Call it when part of a log is missing. The replica may also have lost what it reported. */
   forgetReports(): void {
     this.#recent.clear();
-    for (const queries of this.#keyspaces.values()) queries.horizonUs = this.#horizonUs();
+    for (const queries of this.#groups.values()) queries.horizonUs = this.#horizonUs();
   }
 
   #horizonUs(): number {
@@ -91,8 +101,9 @@ export class QueryRouter<T> {
   }
 }
 
-class KeyspaceQueries<T> {
-  /** Changes to the keyspace that were written up to this time (µs since 1970) may not have been routed. */
+/** The live queries of one keyspace that have the same key prefix. */
+class QueryGroup<T> {
+  /** Changes to the group's keys that were written up to this time (µs since 1970) may not have been routed. */
   horizonUs: number;
   readonly #byTerm = new RangeIndex<T>();
   readonly #byKey = new Map<string, Set<T>>();

@@ -1,9 +1,9 @@
 import type { Cell } from '../../../replication/causality/cell.ts';
-import type { Conditions } from '../../../replication/indexing/selection.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { Caller, ConsistencyOptions, RangeResult, Store } from '../../service/store.ts';
 import type { Hub } from '../hub/hub.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
+import type { QueryConditions } from '../selector.ts';
 import { readLevelOf, type FeedLevel, type FeedReadLevel } from '../subscription/feed-level.ts';
 import { createLookup } from '../subscription/lookup.ts';
 
@@ -12,7 +12,7 @@ export interface QueryReaderOptions {
   readonly hub: Pick<Hub, 'replicas' | 'isLive'>;
   readonly caller: Caller;
   readonly keyspace: Keyspace;
-  readonly query: Conditions & { readonly index: string };
+  readonly query: QueryConditions & { readonly index: string };
   readonly level: FeedLevel;
 }
 
@@ -51,16 +51,18 @@ export class QueryReader {
   }
 
   async page(page: Page): Promise<MatchPage> {
-    const { level, keyspace } = this.#options;
+    const { level, keyspace, query } = this.#options;
     const complete = level === 'ONE' ? await this.#findAtAll(page) : undefined;
     const result = complete ?? (await this.#find(page, { level: this.#level }));
     const { edges, receipt, hasNextPage, endCursor } = result;
     return {
-      matches: edges.map(({ entry }) => ({
-        key: entry.key,
-        cell: cellOfGeneration(keyspace.storageName, entry),
-        confirmedBy: receipt.answered,
-      })),
+      matches: edges
+        .filter(({ entry }) => entry.key.startsWith(query.keyPrefix ?? ''))
+        .map(({ entry }) => ({
+          key: entry.key,
+          cell: cellOfGeneration(keyspace.storageName, entry),
+          confirmedBy: receipt.answered,
+        })),
       next: hasNextPage ? (endCursor ?? edges.at(-1)?.cursor) : undefined,
       isPartial: level === 'ONE' && !complete,
     };

@@ -159,6 +159,7 @@ export type ChangesOptions = Keyspace &
     equal: readonly unknown[];
     fromValue: unknown;
     toValue: unknown;
+    keyPrefix: string;
     after: string;
     snapshot: boolean;
     consistency: ConsistencyLevel;

@@ -144,6 +144,7 @@ export const shapes = {
     equal: optional(listOf(json)),
     fromValue: optional(json),
     toValue: optional(json),
+    keyPrefix: text,
     after: text,
     snapshot: flag,
     consistency: optional(level),
