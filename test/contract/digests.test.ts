@@ -122,6 +122,7 @@ describe.each([
     ['many arcs', { arcs: 2 ** 31 }],
     ['remainders', { divisor: 3 }],
     ['split keys', { splitKeys: ['a3', 'é', '\uffff'] }],
+    ['arcs within ranges', { splitKeys: ['a3', 'é'], arcsPerRange: 5 }],
   ])('match the reference implementation, by %s', async (_, bucketing) => {
     const cells = await some(40);
     expect(await buckets(bucketing)).toEqual(expected(cells, bucketing));

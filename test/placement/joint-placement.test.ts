@@ -2,7 +2,14 @@ import { describe, expect, test } from '@jest/globals';
 import { createTopology, allMembers } from '../../src/replication/placement/membership.ts';
 import { extraResponses } from '../../src/replication/placement/joint-placement.ts';
 import { createPlacement } from '../../src/replication/placement/preference-list.ts';
+import { rangesOfSplitKeys } from '../../src/replication/placement/key-range.ts';
 import { majority } from '../../src/replication/placement/quorum.ts';
+import { tokenOf } from '../../src/replication/placement/token.ts';
+import {
+  bucketingOf,
+  partitionSlice,
+} from '../../src/replication/repair/anti-entropy/repair-keyspace.ts';
+import { bucketOf, fullRing } from '../../src/replication/replica/buckets.ts';
 
 const members = (...ids) => ids.map((id) => ({ id }));
 const moving = (from, to, stage = 'JOINT') =>
@@ -56,6 +63,36 @@ describe('a joint placement', () => {
         }
     },
   );
+
+  // 256 ranges are as many as the hash partitions, which must not make the two look alike.
+  test.each([1, 3, 256])('joins %i ranges with hash partitions, in both directions', (count) => {
+    const layout = createTopology({ epoch: 2, members: members(...'abcdefgh') });
+    const rules = { id: 't/k', partitioner: 'CONSISTENT_HASH', replicationFactor: 3 };
+    const splitKeys = Array.from({ length: count - 1 }, (_, index) => `k${(index * 7) % 300}`);
+    const sides = [[], rangesOfSplitKeys(splitKeys)].map((ranges) => ({ 't/k': ranges }));
+    for (const [before, after] of [sides, sides.toReversed()]) {
+      const move = { members: layout.members, ranges: after, stage: 'JOINT' };
+      const joint = createPlacement({ ...layout, ranges: before, move }, rules);
+      const sources = [before, after].map((ranges) =>
+        createPlacement({ ...layout, ranges }, rules),
+      );
+      const view = { ...joint, splitKeys: joint.hashedSplitKeys };
+      for (const key of Array.from({ length: 300 }, (_, index) => `k${index}`)) {
+        const partition = joint.partitionOf(key);
+        const both = sources.flatMap((source) => primariesOf(source, source.partitionOf(key)));
+        expect(primariesOf(joint, partition)).toEqual([...new Set(both)]);
+        expect(joint.partitionsOfRange(key, `${key}!`)).toContain(partition);
+        expect(bucketOf(bucketingOf(view), key)).toBe(partition);
+        const { tokens, keys: { from = '', to = 'l' } = {} } = partitionSlice(
+          view,
+          partition,
+          fullRing,
+        );
+        expect(tokens.from <= tokenOf(key) && tokenOf(key) < tokens.to).toBe(true);
+        expect(from <= key && key < to).toBe(true);
+      }
+    }
+  });
 
   test('leaves a partition that does not move unchanged', () => {
     const [from, to] = changes['one comes'];

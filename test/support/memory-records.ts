@@ -101,6 +101,8 @@ export const memoryTopology: Services['topology'] = {
   cancel: () => Promise.resolve(undefined),
   targetReplicationFactor: () => undefined,
   targetRegions: () => undefined,
+  partitionerOf: ({ partitioner }) => partitioner,
+  targetPartitioner: () => undefined,
   setCopies: refused,
   countLeftoverKeys: () => Promise.resolve(undefined),
   leaders: {

@@ -61,7 +61,7 @@ describe('changing the copies per region', () => {
   test('lets each region edit the records that consensus wrote before there were regions', async () => {
     const world = await openWorld({ eu: 3, us: 3 });
     const [model] = compile('type Cart @model { id: ID! @generated size: Int! }').models;
-    const { regions: _, ...settings } = targetFor(model, undefined, 3).settings;
+    const { regions: _, ...settings } = targetFor(model, undefined, { defaultFactor: 3 }).settings;
     await world.create('carts', { ...settings, replicationFactor: 3 });
     const forEachKey = (request) =>
       world.run(Promise.all(keys.map((key) => request({ keyspace: 'carts', key }))));

@@ -555,6 +555,7 @@ export type Keyspace = Node & {
   readonly rules: ReadonlyArray<AccessRule>;
   readonly storesModel: Scalars['Boolean']['output'];
   readonly strictContext: Scalars['Boolean']['output'];
+  readonly targetPartitioner?: Maybe<Partitioner>;
   readonly targetRegions?: Maybe<ReadonlyArray<RegionCopies>>;
   readonly targetReplicationFactor?: Maybe<Scalars['Int']['output']>;
   readonly version: Scalars['String']['output'];
@@ -2403,6 +2404,7 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   rules?: Resolver<ReadonlyArray<ResolversTypes['AccessRule']>, ParentType, ContextType>;
   storesModel?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   strictContext?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  targetPartitioner?: Resolver<Maybe<ResolversTypes['Partitioner']>, ParentType, ContextType>;
   targetRegions?: Resolver<Maybe<ReadonlyArray<ResolversTypes['RegionCopies']>>, ParentType, ContextType>;
   targetReplicationFactor?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   version?: Resolver<ResolversTypes['String'], ParentType, ContextType>;

@@ -33,6 +33,7 @@ export function assembleSchemas(
     directory,
     indexBuilder,
     schemas,
+    partitioners: assembled.topology?.partitioners,
     checkQuotas,
     review: reviewSchema,
     onEnded: async (push, ending) => audit && recordPushEnding(audit, push, ending),

@@ -21,6 +21,7 @@ import { RangeSizes } from '../../data/topology/load/range-sizes.ts';
 import { MoveProgress } from '../../data/topology/move-progress.ts';
 import { MoveThrottle } from '../../data/topology/move-throttle.ts';
 import { Mover, defaultMoverTiming, type MoverTiming } from '../../data/topology/mover.ts';
+import { PartitionerChanges } from '../../data/topology/partitioner-changes.ts';
 import { TopologyManager } from '../../data/topology/topology-manager.ts';
 import { RangeAdministration } from '../../data/topology/range-administration.ts';
 import { planRecords, progressRecords } from '../../data/topology/change-records.ts';
@@ -50,6 +51,7 @@ export interface TopologyOptions {
 export interface AssembledTopology {
   readonly manager: TopologyManager;
   readonly mover: Mover;
+  readonly partitioners: PartitionerChanges;
   readonly gossip: Gossip;
   readonly administration: TopologyAdministration | undefined;
   /** Announces this gateway's shutdown and releases its mover lease. */
@@ -82,11 +84,14 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
   const { gateway, share, gossipTables = () => [], elections = defaultElectionTiming } = options;
   const manager = new TopologyManager(deps, cluster);
   const gossip = new Gossip({ clock, gatewayId: owner, tables: gossipTables });
+  const splitBytes = (options.ranges ?? manualRanges).splitMegabytes * 1_048_576;
+  const partitioners = new PartitionerChanges({ clock, cluster, directory, manager, splitBytes });
   const mover = new Mover({
     ...{ clock, log, cluster, directory, manager, owner },
     timing: options.moverTiming ?? defaultMoverTiming,
     throttle: new MoveThrottle({ clock, share, members: () => cluster.members }),
     antiEntropy: repair.antiEntropy,
+    startQueued: () => partitioners.startQueued(),
     async keyspaces() {
       const all = await directory.all();
       const keyspaces = all.map(repair.viewOf);
@@ -107,7 +112,15 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
   const leave = async (): Promise<void> => {
     await Promise.all([mover.lease.release(releaseTimeoutMs), admin?.registry.leave()]);
   };
-  return { manager, mover, gossip, administration: admin?.administration, leave, loops };
+  return {
+    manager,
+    mover,
+    partitioners,
+    gossip,
+    administration: admin?.administration,
+    leave,
+    loops,
+  };
 }
 
 /** Creates the operator API and the loops behind it: progress reports, registration and balancing. */

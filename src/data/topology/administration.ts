@@ -4,6 +4,7 @@ import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import type { Records } from '../metadata/system/system-records.ts';
 import { StoreError } from '../../base/errors.ts';
 import { createTopology, seatOf } from '../../replication/placement/membership.ts';
+import type { PartitionerName } from '../../replication/placement/partitioner.ts';
 import { totalCopies, type RegionCopies } from '../../replication/placement/regions.ts';
 import type { GuardedReplica } from '../../replication/replica/guard/guarded-replica.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
@@ -21,6 +22,7 @@ import {
   plannedMembers,
   validateRequest,
 } from './plan.ts';
+import { targetPartitioner } from './partitioner-queue.ts';
 import { abandonedRegions, plannedCopies } from './plan-regions.ts';
 import type { Candidate, ClusterState, TopologyRequest } from './plan-request.ts';
 import { estimatePlan, type PlanEstimate } from './plan-estimate.ts';
@@ -167,6 +169,16 @@ export class TopologyAdministration {
   targetRegions(keyspace: Keyspace): readonly RegionCopies[] | undefined {
     const target = targetCopiesOf(this.#deps.manager.current, keyspace);
     return typeof target === 'number' ? [] : target;
+  }
+
+  partitionerOf(keyspace: Keyspace): PartitionerName {
+    return this.#deps.cluster.partitionerOf(keyspace);
+  }
+
+  /** Returns the partitioner that the keyspace is moving to, or will move to. Undefined if it is not changing. */
+  targetPartitioner(keyspace: Keyspace): PartitionerName | undefined {
+    const target = targetPartitioner(this.#deps.manager.current, keyspace);
+    return target === this.partitionerOf(keyspace) ? undefined : target;
   }
 
   /** Counts the keys that a non-member holds. Returns undefined for a member or if the count fails. */

@@ -24,6 +24,7 @@ export function affectedKeyspaces(
     const id = `${keyspace.tenant}/${keyspace.storageName}`;
     if (!isDeepStrictEqual(record.copies?.[id], change.copies?.[id])) return [keyspace];
     const [old, next] = [record.ranges?.[id], change.ranges?.[id]];
+    if (old && next && (old.length === 0) !== (next.length === 0)) return [keyspace];
     const within = old && next && movedKeyRange(old, next);
     return within ? [{ ...keyspace, within }] : [];
   });

@@ -60,7 +60,7 @@ export async function estimateKeyspaceSize(
   keyspace: Keyspace,
 ): Promise<KeyspaceSize> {
   const { tenant, name, partitioner, splitKeys, replicationFactor, allowsFewerReplicas } = keyspace;
-  const { regions } = keyspace;
+  const { regions, hasHome } = keyspace;
   const view = cluster.repairView(keyspace);
   const holders = cluster.members.filter(({ state }) => state === 'UP');
   const count = async (divisor: number): Promise<readonly number[]> => {
@@ -76,14 +76,23 @@ export async function estimateKeyspaceSize(
     return (perReplica[0] ?? []).map((_, index) => {
       const counts = perReplica.map((replicaCounts) => replicaCounts[index] ?? 0);
       // Each of a range's replicas holds all of it, so take the maximum.
-      if (partitioner === 'RANGE') return divisor * Math.max(...counts);
+      if (view.partitioner === 'RANGE') return divisor * Math.max(...counts);
       return (divisor * sum(counts)) / copies;
     });
   };
   const sample = await count(sampleDivisor);
   const isEnough = sum(sample) >= sampleDivisor * minSampleKeys;
   const id = keyspaceId(keyspace);
-  const rules = { id, partitioner, splitKeys, replicationFactor, regions, allowsFewerReplicas };
+  const rules = {
+    id,
+    tenant,
+    hasHome,
+    partitioner,
+    splitKeys,
+    replicationFactor,
+    regions,
+    allowsFewerReplicas,
+  };
   const keys = isEnough ? sample : await count(1);
   return {
     tenant,

@@ -33,6 +33,7 @@ export interface MoverDeps {
   readonly antiEntropy: Pick<AntiEntropy, 'pass'>;
   readonly keyspaces: () => Promise<readonly RepairKeyspace[]>;
   readonly directory: Pick<Directory, 'all' | 'setCopies' | 'setReplicationFactor'>;
+  readonly startQueued: () => Promise<void>;
   readonly owner: string;
   readonly throttle: Pick<MoveThrottle, 'reset' | 'wait'>;
   readonly timing: MoverTiming;
@@ -117,12 +118,18 @@ export class Mover {
   async pass(): Promise<void> {
     const { cluster, manager } = this.#deps;
     const record = manager.current;
+    if (record?.queued && !record.change) await this.#startQueued(record);
     if (record?.change && record.change.plan !== this.#plan) this.#startPlan(record.change.plan);
     const mayWork = record?.change?.isPaused === false && this.#reachesAll(record);
     this.#hasWork = mayWork && (await this.lease.tryAcquire()) !== undefined;
     if (!record?.change || !this.#hasWork || cluster.topology.epoch !== record.epoch) return;
     const { stage } = record.change;
     await this.lease.renewWhile(() => this.#runStage(record, stage), renewEveryMs);
+  }
+
+  async #startQueued(record: TopologyRecord): Promise<void> {
+    if (this.#reachesAll(record) && (await this.lease.tryAcquire()))
+      await this.lease.renewWhile(this.#deps.startQueued, renewEveryMs);
   }
 
   /** Does a stage's work and advances to the next stage if it is complete. */

@@ -161,7 +161,7 @@ class Tallies {
     const { rules, keys, bytesPerKey } = size;
     const [old, next] = [createPlacement(before, rules), createPlacement(after, rules)];
     const { partitions } = jointPlacement(old, next);
-    const isByRange = rules.partitioner === 'RANGE';
+    const isByRange = old.partitioner === 'RANGE';
     let [copies, moving] = [0, 0];
     for (let partition = 0; partition < partitions; partition += 1) {
       const count = isByRange ? (keys[partition] ?? 0) : (keys[0] ?? 0) / partitions;

@@ -62,7 +62,7 @@ export class RangeAdministration {
     const { cluster, directory, loadReports, sizes } = this.#deps;
     const keyspaces = name
       ? [await this.#require(name)]
-      : (await directory.all()).filter(({ partitioner }) => partitioner === 'RANGE');
+      : (await directory.all()).filter((keyspace) => cluster.partitionerOf(keyspace) === 'RANGE');
     const samples = await loadReports.collect().catch(() => undefined);
     const measured = keyspaces.map(async (keyspace) => {
       const rangeSizes = await sizes.of(keyspace, maxSizeAgeMs).catch(() => undefined);
@@ -159,11 +159,13 @@ export class RangeAdministration {
     await manager.change((record) => {
       if (record.change)
         throw new StoreError('CONTENDED', `${changeInProgressMessage(record.change)}.`);
-      const next = withRanges(
-        record,
-        keyspace,
-        modify(rangesIn(record, keyspace), keyspace, record),
-      );
+      const ranges = rangesIn(record, keyspace);
+      if (ranges.length === 0)
+        throw new StoreError(
+          'CONTENDED',
+          `The partitioner of "${keyspace.name}" has just changed.`,
+        );
+      const next = withRanges(record, keyspace, modify(ranges, keyspace, record));
       if (next.change) this.#requireAllAvailable();
       return next;
     });
@@ -191,9 +193,10 @@ export class RangeAdministration {
 
   async #require({ tenant, keyspace: name }: KeyspaceName): Promise<Keyspace> {
     const keyspace = await this.#deps.directory.require(tenant, name);
-    if (keyspace.partitioner === 'RANGE') return keyspace;
+    const partitioner = this.#deps.cluster.partitionerOf(keyspace);
+    if (partitioner === 'RANGE') return keyspace;
     throw badInput(
-      `Keyspace "${name}" has no ranges: its partitioner is ${keyspace.partitioner}, not RANGE.`,
+      `Keyspace "${name}" has no ranges: its partitioner is ${partitioner}, not RANGE.`,
       'keyspace',
       { value: name },
     );

@@ -1,9 +1,9 @@
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import { badInput } from '../../base/errors.ts';
 import { compareKeys } from '../../replication/placement/key-order.ts';
-import { rangesOfSplitKeys, type KeyRange } from '../../replication/placement/key-range.ts';
+import type { KeyRange } from '../../replication/placement/key-range.ts';
 import type { Topology } from '../../replication/placement/membership.ts';
-import { createPlacement } from '../../replication/placement/preference-list.ts';
+import { createPlacement, rangesOf } from '../../replication/placement/preference-list.ts';
 import type { Token } from '../../replication/placement/token.ts';
 import { shortHash } from './plan.ts';
 import { startChange, replaceRanges, topologyOf, type TopologyRecord } from './record.ts';
@@ -15,7 +15,14 @@ const maxRangeListBytes = 1_048_576;
 
 export type RangedKeyspace = Pick<
   Keyspace,
-  'tenant' | 'storageName' | 'name' | 'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions'
+  | 'tenant'
+  | 'storageName'
+  | 'name'
+  | 'partitioner'
+  | 'splitKeys'
+  | 'hasHome'
+  | 'replicationFactor'
+  | 'regions'
 >;
 
 /** Returns the id under which the topology record stores a keyspace. */
@@ -26,12 +33,12 @@ export function keyspaceId({
   return `${tenant}/${storageName}`;
 }
 
-/** Returns a keyspace's ranges from the topology, or its initial ranges if they were never changed. */
+/** Returns a keyspace's ranges from the topology, or its initial ranges if they were never changed. A hashed keyspace has none. */
 export function rangesIn(
-  { ranges }: Pick<Topology, 'ranges'>,
+  topology: Pick<Topology, 'ranges'>,
   keyspace: RangedKeyspace,
 ): readonly KeyRange[] {
-  return ranges?.[keyspaceId(keyspace)] ?? rangesOfSplitKeys(keyspace.splitKeys);
+  return rangesOf(topology, { ...keyspace, id: keyspaceId(keyspace) });
 }
 
 /** Splits a range at a key. Both halves stay on the same replicas. */
@@ -96,18 +103,32 @@ export function withRanges(
   keyspace: RangedKeyspace,
   next: readonly KeyRange[],
 ): TopologyRecord {
-  const id = keyspaceId(keyspace);
-  if (next === rangesIn(record, keyspace)) return record;
-  const before = { ...record.ranges, [id]: rangesIn(record, keyspace) };
-  const ranges = { ...record.ranges, [id]: next };
+  return next === rangesIn(record, keyspace) ? record : withAllRanges(record, [[keyspace, next]]);
+}
+
+/** Like `withRanges`, for several keyspaces in one change. */
+export function withAllRanges(
+  record: TopologyRecord,
+  edits: readonly (readonly [RangedKeyspace, readonly KeyRange[]])[],
+): TopologyRecord {
+  const [before, ranges] = [{ ...record.ranges }, { ...record.ranges }];
+  for (const [keyspace, next] of edits) {
+    before[keyspaceId(keyspace)] = rangesIn(record, keyspace);
+    ranges[keyspaceId(keyspace)] = next;
+  }
   if (JSON.stringify(ranges).length > maxRangeListBytes)
     throw badInput(
       `The list of all ranges in the cluster would be too large (limit ${maxRangeListBytes} bytes). Split at shorter keys or merge ranges.`,
       'at',
     );
-  const plan = shortHash([record.epoch, id, next]);
+  const plan = shortHash([
+    record.epoch,
+    ...edits.flatMap(([keyspace, next]) => [keyspaceId(keyspace), next]),
+  ]);
   const moving = startChange({ ...record, ranges: before }, { plan, ranges, lost: [] });
-  return movesKeys(topologyOf(moving), keyspace) ? moving : replaceRanges(record, ranges);
+  const topology = topologyOf(moving);
+  const isMove = edits.some(([keyspace]) => movesKeys(topology, keyspace));
+  return isMove ? moving : replaceRanges(record, ranges);
 }
 
 /** Returns true if any key gains a replica. */

@@ -27,6 +27,7 @@ const recordSchema = z.object({
   copies: copiesSchema,
   ranges: rangesSchema,
   leaders: leaderRecordSchema.optional(),
+  queued: z.record(z.string(), z.enum(['CONSISTENT_HASH', 'RANGE'])).optional(),
   change: z
     .object({
       plan: z.string(),

@@ -7,6 +7,7 @@ import {
   type Ranges,
   type Topology,
 } from '../../replication/placement/membership.ts';
+import type { PartitionerName } from '../../replication/placement/partitioner.ts';
 import type { LeaderRecord } from './leaders/election.ts';
 
 /** A topology change in progress. `members`, `copies` and `ranges` describe the target layout. */
@@ -40,7 +41,12 @@ export interface TopologyRecord {
   readonly change?: TopologyChange | undefined;
   /** Absent until the first election. Other updates preserve it. */
   readonly leaders?: LeaderRecord | undefined;
+  /** The partitioners that keyspaces move to in the next change, by keyspace ID. Other updates preserve it. */
+  readonly queued?: Readonly<Record<string, MovablePartitioner>> | undefined;
 }
+
+/** The partitioners between which a keyspace can move. */
+export type MovablePartitioner = Exclude<PartitionerName, 'MODULO_HASH'>;
 
 export function topologyOf({ change, ...layout }: TopologyRecord): Topology {
   const lost = change?.lost.length ? { lost: change.lost } : {};

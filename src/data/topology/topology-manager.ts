@@ -110,9 +110,8 @@ export class TopologyManager {
         // A change that is already in progress can always be paused, canceled or finished.
         attempt.needsFence = !mayStart && !stored?.change && next?.epoch !== stored?.epoch;
         if (attempt.needsFence) return stored;
-        return next && !next.leaders && stored?.leaders
-          ? { ...next, leaders: stored.leaders }
-          : next;
+        if (!next || next === stored) return next;
+        return { queued: stored?.queued, ...next, leaders: next.leaders ?? stored?.leaders };
       });
       if (!record) continue;
       if (!attempt.needsFence) return record;

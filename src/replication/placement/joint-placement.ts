@@ -1,5 +1,5 @@
 import { compareKeys } from './key-order.ts';
-import { partitionByKeys } from './key-range.ts';
+import { partitionByKeys, type KeyPartitioning } from './key-range.ts';
 import type { Placement, PreferenceEntry } from './placement.ts';
 import type { RegionLayout } from './regions.ts';
 import { tokenOf } from './token.ts';
@@ -13,10 +13,11 @@ import { tokenOf } from './token.ts';
  */
 export function jointPlacement(old: Placement, next: Placement): Placement {
   const grid = gridOf(old, next);
-  const lists = Array.from({ length: grid.partitions }, (_, partition) => {
+  const lists: (readonly PreferenceEntry[] | undefined)[] = [];
+  const preferenceList = (partition: number): readonly PreferenceEntry[] => {
     const [before, after] = grid.sourcePartitions(partition);
     return jointList(old.preferenceList(before), next.preferenceList(after));
-  });
+  };
   const regionLayouts = (partition: number): readonly RegionLayout[] => {
     const [before, after] = grid.sourcePartitions(partition);
     return [...layoutsOf(old, before), ...layoutsOf(next, after)];
@@ -26,7 +27,7 @@ export function jointPlacement(old: Placement, next: Placement): Placement {
     regionLayouts: (old.regionLayouts ?? next.regionLayouts) && regionLayouts,
     epoch: old.epoch,
     replicationFactor: Math.min(old.replicationFactor, next.replicationFactor),
-    preferenceList: (partition) => lists[partition] ?? old.preferenceList(partition),
+    preferenceList: (partition) => (lists[partition] ??= preferenceList(partition)),
   };
 }
 
@@ -39,12 +40,26 @@ function layoutsOf(placement: Placement, partition: number): readonly RegionLayo
 /** A partitioning so fine that each partition lies within one old and one new partition. */
 interface Grid extends Pick<
   Placement,
-  'partitions' | 'partitionOf' | 'partitionsOfRange' | 'splitKeys'
+  | 'partitioner'
+  | 'partitions'
+  | 'partitionOf'
+  | 'partitionsOfRange'
+  | 'splitKeys'
+  | 'hashedSplitKeys'
 > {
   readonly sourcePartitions: (partition: number) => readonly [number, number];
 }
 
 function gridOf(old: Placement, next: Placement): Grid {
+  if (old.splitKeys && !next.splitKeys) return hashedRanges(old.splitKeys, next);
+  if (next.splitKeys && !old.splitKeys) {
+    const grid = hashedRanges(next.splitKeys, old);
+    const sourcePartitions: Grid['sourcePartitions'] = (partition) => {
+      const [range, arc] = grid.sourcePartitions(partition);
+      return [arc, range];
+    };
+    return { ...grid, sourcePartitions };
+  }
   if (old.splitKeys && next.splitKeys && !isSameList(old.splitKeys, next.splitKeys)) {
     const cuts = partitionByKeys(
       [...new Set([...old.splitKeys, ...next.splitKeys])].sort(compareKeys),
@@ -52,6 +67,7 @@ function gridOf(old: Placement, next: Placement): Grid {
     const firstOf = (partition: number): string => cuts.splitKeys[partition - 1] ?? '';
     return {
       ...cuts,
+      partitioner: 'RANGE',
       partitions: cuts.splitKeys.length + 1,
       sourcePartitions: (partition) => [
         old.partitionOf(firstOf(partition)),
@@ -65,10 +81,34 @@ function gridOf(old: Placement, next: Placement): Grid {
   const partitions = leastCommonMultiple(old.partitions, next.partitions);
   const all = Array.from({ length: partitions }, (_, partition) => partition);
   return {
+    partitioner: 'MODULO_HASH',
     partitions,
     partitionOf: (key) => tokenOf(key) % partitions,
     partitionsOfRange: (from, to) => (old.partitionsOfRange(from, to).length === 0 ? [] : all),
     sourcePartitions: (partition) => [partition % old.partitions, partition % next.partitions],
+  };
+}
+
+/** Divides each range into the partitions of `hashed`. The sources of a partition are its range and its hash partition. */
+function hashedRanges(splitKeys: KeyPartitioning['splitKeys'], hashed: Placement): Grid {
+  const ranges = partitionByKeys(splitKeys);
+  const arcs = hashed.partitions;
+  // Callers memoize by array identity, as `ranges` allows.
+  const expanded = new WeakMap<readonly number[], readonly number[]>();
+  const partitionsOf = (range: number): readonly number[] =>
+    hashed.partitionsOfRange().map((arc) => range * arcs + arc);
+  return {
+    partitioner: hashed.partitioner,
+    hashedSplitKeys: splitKeys,
+    partitions: (splitKeys.length + 1) * arcs,
+    partitionOf: (key) => ranges.partitionOf(key) * arcs + hashed.partitionOf(key),
+    partitionsOfRange: (from, to) => {
+      const within = ranges.partitionsOfRange(from, to);
+      const partitions = expanded.get(within) ?? within.flatMap(partitionsOf);
+      expanded.set(within, partitions);
+      return partitions;
+    },
+    sourcePartitions: (partition) => [Math.floor(partition / arcs), partition % arcs],
   };
 }
 

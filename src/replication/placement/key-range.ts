@@ -12,12 +12,15 @@ export interface KeyRange {
   readonly isAutomatic?: true | undefined;
 }
 
-/** Returns the initial ranges of a keyspace. Throws RangeError on a duplicate split key. */
-export function rangesOfSplitKeys(splitKeys: readonly string[]): readonly KeyRange[] {
+/**
+ * Returns the initial ranges of a keyspace. Keyspaces with the same `home` have equal ranges on the same replicas.
+ * Throws RangeError on a duplicate split key.
+ */
+export function rangesOfSplitKeys(splitKeys: readonly string[], home = ''): readonly KeyRange[] {
   const splits = splitKeys.toSorted(compareKeys);
   const duplicate = splits.find((split, index) => splits[index + 1] === split);
   if (duplicate !== undefined) throw new RangeError(`Duplicate split key "${duplicate}".`);
-  return ['', ...splits].map((from) => ({ from, point: tokenOf(from) }));
+  return ['', ...splits].map((from) => ({ from, point: tokenOf(home + from) }));
 }
 
 /** Partition `i` holds the keys in `[splitKeys[i - 1], splitKeys[i])`. */

@@ -28,7 +28,10 @@ export type MoveStage = (typeof moveStages)[number];
 /** Copy counts that have changed since their keyspace was created, by `tenant/storageName`. */
 export type Copies = Readonly<Record<string, CopyCounts>>;
 
-/** Ranges that have changed since their RANGE keyspace was created, in key order. Keyed like `Copies`. */
+/**
+ * Ranges that have changed since their keyspace was created, in key order. Keyed like `Copies`. An entry also overrides
+ * the keyspace's partitioner: an empty list means CONSISTENT_HASH, and any other means RANGE.
+ */
 export type Ranges = Readonly<Record<string, readonly KeyRange[]>>;
 
 /** The target of a data move: new members, replication factors or ranges. */

@@ -1,3 +1,4 @@
+import type { PartitionerName } from './partitioner.ts';
 import type { RegionLayout } from './regions.ts';
 
 export interface PreferenceEntry {
@@ -13,6 +14,8 @@ export interface PreferenceEntry {
 /** The immutable placement of one keyspace under one topology. */
 export interface Placement {
   readonly epoch: number;
+  /** CONSISTENT_HASH while the keyspace moves between that and RANGE; see `hashedSplitKeys`. */
+  readonly partitioner: PartitionerName;
   readonly partitions: number;
   /**
    * The number of primaries per partition. During a move, a partition has both its old and new primaries (see
@@ -26,6 +29,11 @@ export interface Placement {
   readonly regionLayouts?: ((partition: number) => readonly RegionLayout[]) | undefined;
   /** RANGE only: the first key of every partition except the first. */
   readonly splitKeys?: readonly string[] | undefined;
+  /**
+   * Set while the keyspace moves between RANGE and CONSISTENT_HASH. These keys divide it into ranges, and the partitions
+   * are the hash partitions of the first range, then those of the second, and so on.
+   */
+  readonly hashedSplitKeys?: readonly string[] | undefined;
   /** Returns the partitions that may hold keys in `[from, to)`, ascending; all of them if keys are hashed. */
   partitionsOfRange(from?: string, to?: string): readonly number[];
 }

@@ -1,5 +1,5 @@
 import { jointPlacement } from './joint-placement.ts';
-import { rangesOfSplitKeys } from './key-range.ts';
+import { rangesOfSplitKeys, type KeyRange } from './key-range.ts';
 import type { Copies, Member, Topology } from './membership.ts';
 import { partitioners, type PartitionerName } from './partitioner.ts';
 import type { Placement, PreferenceEntry } from './placement.ts';
@@ -16,6 +16,7 @@ export type { Placement, PreferenceEntry };
 
 /** The keyspace settings that determine placement. */
 export interface PlacementRules {
+  /** The initial partitioner; see `partitionerIn`. */
   readonly partitioner: PartitionerName;
   /** The keyspace's key in `Topology.copies` and `Topology.ranges`. If absent, no override applies. */
   readonly id?: string | undefined;
@@ -26,6 +27,29 @@ export interface PlacementRules {
   readonly allowsFewerReplicas?: true | undefined;
   /** RANGE only: the initial split keys, in any order. */
   readonly splitKeys?: readonly string[] | undefined;
+  /** RANGE only: places the initial ranges by the name in `tenant`, and not only by their keys. */
+  readonly hasHome?: true | undefined;
+  readonly tenant?: string | undefined;
+}
+
+/** Returns a keyspace's partitioner in one layout of the cluster. */
+export function partitionerIn(
+  { ranges }: Pick<Topology, 'ranges'>,
+  { id = '', partitioner }: Pick<PlacementRules, 'id' | 'partitioner'>,
+): PartitionerName {
+  const changed = ranges?.[id];
+  if (!changed) return partitioner;
+  return changed.length === 0 ? 'CONSISTENT_HASH' : 'RANGE';
+}
+
+/** Returns a keyspace's ranges in one layout of the cluster; none if its keys are hashed. */
+export function rangesOf(
+  { ranges }: Pick<Topology, 'ranges'>,
+  { id = '', partitioner, splitKeys = [], hasHome, tenant }: PlacementRules,
+): readonly KeyRange[] {
+  const changed = ranges?.[id];
+  if (changed || partitioner !== 'RANGE') return changed ?? [];
+  return rangesOfSplitKeys(splitKeys, hasHome && tenant);
 }
 
 /** Hashed keyspaces differ only in replication factor, so thousands of tenants share a few placements. */
@@ -44,14 +68,16 @@ const hashedPlacements = new WeakMap<Topology, Map<string, Placement>>();
  *   members that stay.
  */
 export function createPlacement(topology: Topology, rules: PlacementRules): Placement {
-  if (rules.partitioner === 'RANGE') return computePlacement(topology, rules);
+  const { copies, move } = topology;
+  const partitioner = partitionerIn(topology, rules);
+  if (partitioner === 'RANGE' || partitionerIn(move ?? topology, rules) === 'RANGE')
+    return computePlacement(topology, rules);
   const cache = hashedPlacements.get(topology) ?? new Map<string, Placement>();
   hashedPlacements.set(topology, cache);
-  const { copies, move } = topology;
   const counts = [copies, ...(move ? [move.copies] : [])].map((overrides) =>
     copyCountsIn(overrides, rules),
   );
-  const name = `${rules.partitioner}/${JSON.stringify(counts)}/${rules.allowsFewerReplicas}`;
+  const name = `${partitioner}/${JSON.stringify(counts)}/${rules.allowsFewerReplicas}`;
   const placement = cache.get(name) ?? computePlacement(topology, rules);
   cache.set(name, placement);
   return placement;
@@ -87,14 +113,15 @@ function placementOn(topology: Topology, rules: PlacementRules): Placement {
       `The replication factor must be an integer from 1 to ${memberCount} (the number of replicas); got ${replicationFactor}.`,
     );
   }
-  const ranges = topology.ranges?.[rules.id ?? ''] ?? rangesOfSplitKeys(rules.splitKeys ?? []);
-  const layout = partitioners[rules.partitioner](topology, ranges);
+  const partitioner = partitionerIn(topology, rules);
+  const layout = partitioners[partitioner](topology, rangesOf(topology, rules));
   const regions = typeof counts === 'number' ? undefined : counts;
   const spansRegions = rules.allowsFewerReplicas && replicationFactor < memberCount;
   const listOf = spansRegions ? spanningListOf : listWithCopies;
   const lists = layout.orders.map((order) => listOf(order, regions ?? replicationFactor));
   return {
     epoch: topology.epoch,
+    partitioner,
     partitions: lists.length,
     replicationFactor,
     partitionOf: layout.partitionOf,

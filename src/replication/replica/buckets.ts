@@ -16,10 +16,16 @@ export type Bucketing =
   /** The bucket is the token modulo this divisor. */
   | { readonly divisor: number }
   /** The bucket is the number of split keys at or below the key. They must be sorted by bytes. */
-  | { readonly splitKeys: readonly string[] };
+  | { readonly splitKeys: readonly string[] }
+  /** The arcs of the first range, then those of the second, and so on. */
+  | { readonly splitKeys: readonly string[]; readonly arcsPerRange: number };
 
 /** Returns the bucket of a key. Must match the SQL in `postgres/statements/digest-statements.ts`. */
 export function bucketOf(bucketing: Bucketing, key: string): number {
+  if ('arcsPerRange' in bucketing) {
+    const { splitKeys, arcsPerRange: arcs } = bucketing;
+    return bucketOf({ splitKeys }, key) * arcs + bucketOf({ arcs }, key);
+  }
   if ('splitKeys' in bucketing)
     return bucketing.splitKeys.filter((split) => compareKeys(split, key) <= 0).length;
   const token = tokenOf(key);

@@ -40,6 +40,8 @@ export const featureLevels = {
   modelEvolution: 11,
   /** Everything in `usesModelSafeguards`, such as limits on a list's length. An older gateway would ignore them. */
   modelSafeguards: 12,
+  /** Keyspaces with a home, and changes of partitioner. An older gateway would misplace keys. */
+  homes: 12,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

@@ -37,7 +37,7 @@ const sent = [];
 beforeAll(async () => {
   const admin = principalOf('ADMIN');
   for (const model of pushedSchema(sdl).compiled.models) {
-    const { settings, addedIndexes } = targetFor(model, undefined, 3);
+    const { settings, addedIndexes } = targetFor(model, undefined, { defaultFactor: 3 });
     const started = withCascadeStarts(settings, undefined, 0);
     await assembled.store.createKeyspace(admin, model.name, started);
     for (const index of addedIndexes) await assembled.store.createIndex(admin, model.name, index);

@@ -45,7 +45,7 @@ let beforeWrite;
 
 beforeAll(async () => {
   for (const model of pushedSchema(sdl).compiled.models) {
-    const { settings } = targetFor(model, undefined, 3);
+    const { settings } = targetFor(model, undefined, { defaultFactor: 3 });
     await assembled.store.createKeyspace(principalOf('ADMIN'), model.name, settings);
   }
   const schemas = fakeSchemas();

@@ -41,7 +41,7 @@ async function open(conflicts = 'MERGE', stored = shape) {
     regions: _,
     replicationFactor: __,
     ...settings
-  } = targetFor({ ...model, shape: stored }, undefined, 3).settings;
+  } = targetFor({ ...model, shape: stored }, undefined, { defaultFactor: 3 }).settings;
   const keyspace = await bench.keyspace('Post', { ...settings, conflicts });
   for (const assembled of bench.gateways.values())
     await bench.run(new Mirrors(assembled, { credentials: [], maxCutOffMs: 3_600_000 }).start());

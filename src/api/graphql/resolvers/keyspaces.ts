@@ -21,6 +21,9 @@ export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
     storesModel: ({ model }) => model !== undefined,
     configured: ({ tenant, name }, _args, { configuredKeyspaces }) =>
       configuredKeyspaces?.has(`${tenantNameOf(tenant)}/${name}`) ?? false,
+    partitioner: (keyspace, _args, { topology }) => topology.partitionerOf(keyspace),
+    targetPartitioner: (keyspace, _args, { topology }) =>
+      topology.targetPartitioner(keyspace) ?? null,
     targetReplicationFactor: (keyspace, _args, { topology }) =>
       topology.targetReplicationFactor(keyspace) ?? null,
     regions: ({ regions }) => regions ?? [],

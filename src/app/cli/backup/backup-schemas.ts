@@ -193,7 +193,7 @@ async function restoreSchema(
       const existing = keyspaces.find(({ name }) => name === model.name);
       if (!existing) return true;
       // A restore may lower the replication factor, and reports failed indexes itself.
-      const { settings, ...target } = targetFor(model, existing, existing.replicationFactor);
+      const { settings, ...target } = targetFor(model, existing, assembled.directory);
       const { replicationFactor } = existing;
       const unchanged = { addedIndexes: [], droppedIndexes: [] };
       return hasChanges({ ...target, ...unchanged, settings: { ...settings, replicationFactor } });

@@ -30,7 +30,8 @@ import type {
   IssuerRecord,
   TenantRecord,
 } from '../../../security/tenancy/tenant-record.ts';
-import { rangesIn } from '../../../data/topology/range-edits.ts';
+import { partitionerIn } from '../../../replication/placement/preference-list.ts';
+import { keyspaceId, rangesIn } from '../../../data/topology/range-edits.ts';
 import { UsageError, integerFlag, stringFlag, type Flags } from '../args.ts';
 import type { CliContext } from '../context.ts';
 import { resolveDatabases, openDatabases } from '../databases.ts';
@@ -431,12 +432,19 @@ async function openLiveScan(
  * grown would be restored as a few oversized ranges.
  */
 function currentSettings(keyspace: Keyspace, topology: Topology): KeyspaceSettings {
-  // These two describe the replicas of this cluster.
-  const { fixedFields: _fixed, preparedCascades: _prepared, ...stored } = toSettings(keyspace);
+  // These three describe the replicas of this cluster.
+  const {
+    fixedFields: _fixed,
+    preparedCascades: _prepared,
+    hasHome: _home,
+    ...stored
+  } = toSettings(keyspace);
   // While a move lowers the total, the stored factor is less than the sum of the regions.
   const settings = stored.regions ? withCopies(stored, stored.regions) : stored;
-  if (settings.partitioner !== 'RANGE') return settings;
-  return { ...settings, splitKeys: rangesIn(topology, keyspace).flatMap(({ from }) => from || []) };
+  const layout = topology.move?.stage === 'NEW' ? topology.move : topology;
+  const partitioner = partitionerIn(layout, { ...keyspace, id: keyspaceId(keyspace) });
+  const splitKeys = rangesIn(layout, keyspace).flatMap(({ from }) => from || []);
+  return { ...settings, partitioner, splitKeys };
 }
 
 /** Returns the kinds of content that decide a backup's format. */

@@ -205,7 +205,8 @@ export async function restoreRecords(
     const target = await ensureKeyspace({ ...header, tenant }, assembled, staysOpen);
     if (!allowsRestore(target, report)) return;
     if (target.isBeingRestored || staysOpen) report.hasChangedRecords = true;
-    report.compareSettings(target, header.settings);
+    const partitioner = assembled.cluster.partitionerOf(target);
+    report.compareSettings({ ...target, partitioner }, header.settings);
     await unfixFields(target, assembled);
     indexes = header.indexes ?? [];
     keyspace = await startIndexes(target, indexes, { assembled, report });

@@ -13,7 +13,9 @@ import {
   type Member,
   type Topology,
 } from '../../../replication/placement/membership.ts';
+import type { PartitionerName } from '../../../replication/placement/partitioner.ts';
 import type { Placement } from '../../../replication/placement/placement.ts';
+import { partitionerIn } from '../../../replication/placement/preference-list.ts';
 import type { RepairKeyspace } from '../../../replication/repair/anti-entropy/repair-keyspace.ts';
 import type { GuardedReplica } from '../../../replication/replica/guard/guarded-replica.ts';
 import { claimQuorumOf } from './claim-quorum.ts';
@@ -21,6 +23,7 @@ import { buildClusterView, type ViewSources } from './cluster-view.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
 import { LeaderTable } from './leader-table.ts';
 import { levels } from '../levels.ts';
+import { PartitionTargets } from './partition-targets.ts';
 import { placementsOf, type Placements } from './placements.ts';
 import { convergenceOf } from '../policies.ts';
 import type { ClusterView } from './cluster-status.ts';
@@ -37,7 +40,7 @@ export class Cluster {
   #refresh: () => Promise<unknown> = () => Promise.resolve();
   #accessListener: (keyspace: Keyspace, key: string) => void = () => undefined;
   readonly #systemKeyspaces: Keyspace[] = [];
-  #partitionCache = new WeakMap<Placement, (PlacedPartition | undefined)[]>();
+  #partitionCache = new WeakMap<Placement, (PartitionTargets | undefined)[]>();
   /** Keyed by the identity of the partition array, which all ranges of a hashed keyspace share. */
   #ownersCache = new WeakMap<readonly number[], Owners>();
   #claimQuorum: ClaimQuorum | undefined;
@@ -86,7 +89,7 @@ export class Cluster {
 
   /** Like `placeKey`, and also reports the access to the `onKeyAccess` listener. */
   placeClientKey(keyspace: Keyspace, key: string): PlacedKey {
-    if (keyspace.partitioner === 'RANGE') this.#accessListener(keyspace, key);
+    if (this.#placementOf(keyspace).splitKeys) this.#accessListener(keyspace, key);
     return this.placeKey(keyspace, key);
   }
 
@@ -156,6 +159,13 @@ export class Cluster {
     return (this.#claimQuorum ??= claimQuorumOf(this.#topology, this.members));
   }
 
+  /** Returns the keyspace's partitioner. While that changes, it is the old one until requests use only the new one. */
+  partitionerOf({ tenant, storageName, partitioner }: Keyspace): PartitionerName {
+    const { move } = this.#topology;
+    const layout = move?.stage === 'NEW' ? move : this.#topology;
+    return partitionerIn(layout, { id: `${tenant}/${storageName}`, partitioner });
+  }
+
   /** `effectiveReplicationFactor` explains `maxFactor`, here and in `placeRange`. */
   placeKey(keyspace: Keyspace, key: string, maxFactor = Infinity): PlacedKey {
     const placement = this.#placementOf(keyspace);
@@ -170,10 +180,10 @@ export class Cluster {
     const replicationFactor = effectiveReplicationFactor(keyspace, placement, maxFactor);
     const { tenant, storageName } = keyspace;
     const partition = placement.partitionOf(key);
-    const { targets, fallbacks, regions } = this.#replicasOfPartition(
-      placement,
-      partition,
-    ).preferred;
+    const placed = this.#replicasOfPartition(placement, partition);
+    const { fallbacks, regions } = placed;
+    const takesTurns = placement.splitKeys && keyspace.replication !== 'LEADER';
+    const targets = takesTurns ? placed.targetsFor(key) : placed.targets;
     return {
       // Keyspaces stored on all members hold the topology itself. They carry no epoch, so that a gateway with an
       // outdated topology can still read them.
@@ -202,7 +212,7 @@ export class Cluster {
   }
 
   placeRange(keyspace: Keyspace, bounds: KeyBounds, maxFactor = Infinity): PlacedRange {
-    if (keyspace.partitioner === 'RANGE') this.#accessListener(keyspace, bounds.from ?? '');
+    if (this.#placementOf(keyspace).splitKeys) this.#accessListener(keyspace, bounds.from ?? '');
     return this.placeScan(keyspace, bounds, maxFactor);
   }
 
@@ -248,19 +258,17 @@ export class Cluster {
       storageName: keyspace.storageName,
       convergence: convergenceOf(keyspace),
       isKeptByOldReplicas: keyspace.isKeptByOldReplicas,
-      partitioner: keyspace.partitioner,
-      splitKeys: placement.splitKeys ?? [],
+      partitioner: placement.partitioner,
+      splitKeys: placement.splitKeys ?? placement.hashedSplitKeys ?? [],
       partitions: placement.partitions,
       epoch: this.#topology.epoch,
       partitionOf: (key) => placement.partitionOf(key),
       primariesOf: (partition) =>
-        this.#replicasOfPartition(placement, partition).preferred.targets.map(
-          ({ replica }) => replica,
-        ),
+        this.#replicasOfPartition(placement, partition).targets.map(({ replica }) => replica),
       regionLayouts: placement.regionLayouts,
       joiningReplicasOf: (partition) =>
         this.#replicasOfPartition(placement, partition)
-          .preferred.targets.slice(placement.replicationFactor)
+          .targets.slice(placement.replicationFactor)
           .map(({ replica }) => replica),
     };
   }
@@ -289,11 +297,11 @@ export class Cluster {
     const targets = new Map<string, Target>();
     const regions = new Map<string, RegionQuorums>();
     for (const partition of partitions) {
-      const { preferred, primaries } = this.#replicasOfPartition(placement, partition);
-      for (const target of preferred.targets) targets.set(target.replica.id, target);
-      const ids = primaries.toSorted();
+      const placed = this.#replicasOfPartition(placement, partition);
+      for (const target of placed.targets) targets.set(target.replica.id, target);
+      const ids = placed.primaries.toSorted();
       groups.set(ids.join('\0'), ids);
-      if (preferred.regions) regions.set(layoutIdOf(preferred.regions), preferred.regions);
+      if (placed.regions) regions.set(layoutIdOf(placed.regions), placed.regions);
     }
     const inRegions = [...regions.values()].flatMap(({ each }) =>
       each.flatMap(({ replicas }) => replicas),
@@ -308,7 +316,7 @@ export class Cluster {
     return owners;
   }
 
-  #replicasOfPartition(placement: Placement, partition: number): PlacedPartition {
+  #replicasOfPartition(placement: Placement, partition: number): PartitionTargets {
     let lists = this.#partitionCache.get(placement);
     if (!lists) this.#partitionCache.set(placement, (lists = []));
     const cached = lists[partition];
@@ -320,15 +328,7 @@ export class Cluster {
       return [this.isRemote(replica) ? { replica, role, isRemote: true } : { replica, role }];
     });
     const layouts = placement.regionLayouts?.(partition);
-    const targets = all.filter(({ role }) => role === 'primary');
-    const list = {
-      preferred: {
-        targets,
-        fallbacks: all.filter(({ role }) => role === 'fallback'),
-        regions: layouts && regionQuorumsOf(layouts, this.region),
-      },
-      primaries: targets.map(({ replica }) => replica.id),
-    };
+    const list = new PartitionTargets(all, layouts && regionQuorumsOf(layouts, this.region));
     lists[partition] = list;
     return list;
   }
@@ -362,11 +362,6 @@ function replicaNotConfiguredError(id: string): StoreError {
     'QUORUM_UNAVAILABLE',
     `Replica "${id}" stores this key but is missing from this gateway's configuration. Add it under "replicas".`,
   );
-}
-
-interface PlacedPartition {
-  readonly preferred: Pick<PlacedKey, 'targets' | 'fallbacks' | 'regions'>;
-  readonly primaries: readonly string[];
 }
 
 type Owners = Pick<PlacedRange, 'targets' | 'groups' | 'regions' | 'abandoned'>;

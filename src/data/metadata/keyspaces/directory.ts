@@ -29,6 +29,7 @@ import {
 import { checkExpectedVersion, publicVersion } from './keyspace-version.ts';
 import type { Keyspace, KeyspaceChanges, KeyspaceSettings } from './keyspace.ts';
 import { checkModelSettingsKept, checkNotModel } from './model-guards.ts';
+import { hasOlderGateway, isFenced } from './older-gateways.ts';
 import { RequiredVersions } from './required-versions.ts';
 import { fenceForSettings } from './settings-fence.ts';
 import type { CachePolicy } from '../system/record-cache.ts';
@@ -110,6 +111,16 @@ export class Directory {
   /** The regions of a new keyspace that specifies neither `regions` nor `replicationFactor`. */
   get defaultRegions(): readonly RegionCopies[] {
     return defaultRegions(this.#cluster.topology, this.defaultFactor);
+  }
+
+  /** True if gateways that know no homes are locked out. */
+  get givesHomes(): boolean {
+    return isFenced(this.#cluster, 'homes');
+  }
+
+  /** Returns false during a roll-out, when a home would lock out a gateway that is still running. */
+  async canGiveHomes(): Promise<boolean> {
+    return !(await hasOlderGateway(this.#deps, this.#cluster, 'homes'));
   }
 
   /** Undefined unless this gateway loads all keyspaces ahead of use. */
@@ -229,7 +240,8 @@ export class Directory {
     const { topology } = this.#cluster;
     const { regions = overrides.replicationFactor === undefined ? this.defaultRegions : [] } =
       overrides;
-    const settings = settingsWithDefaults({ ...overrides, regions }, this.defaultFactor);
+    const hasHome = (overrides.partitioner === 'RANGE' && (await this.canGiveHomes())) || undefined;
+    const settings = settingsWithDefaults({ ...overrides, regions, hasHome }, this.defaultFactor);
     checkRegions(name, settings, topology);
     checkSettings(name, settings, topology.members.length);
     checkLeaderRegion(name, settings, topology);

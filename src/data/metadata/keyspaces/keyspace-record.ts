@@ -34,6 +34,7 @@ const ruleSchema = z.object({
 const settingsSchema = z.object({
   partitioner: z.enum(Object.keys(partitioners) as [keyof typeof partitioners]),
   splitKeys: z.array(z.string()),
+  hasHome: z.literal(true).optional(),
   replicationFactor: z.int(),
   regions: z
     .array(z.object({ region: z.string(), copies: z.int() }))

@@ -16,9 +16,12 @@ export interface Keyspace {
   readonly storageName: string;
   /** Incremented when the settings change. Undefined for system keyspaces. */
   readonly version?: number;
+  /** The partitioner that it was created with. `Cluster.partitionerOf` has the current one. */
   readonly partitioner: PartitionerName;
-  /** In byte order. Used only by the RANGE partitioner. */
+  /** The initial ranges of the RANGE partitioner, in byte order. */
   readonly splitKeys: readonly string[];
+  /** Set if the tenant's name places the initial ranges. Earlier releases placed those of all tenants alike. */
+  readonly hasHome?: true | undefined;
   readonly replicationFactor: number;
   /** The copies in each region, sorted by region. Their sum is `replicationFactor`, unless a move is lowering that. */
   readonly regions?: readonly RegionCopies[] | undefined;
@@ -83,7 +86,13 @@ export type KeyspaceSettings = Omit<
 export type KeyspaceChanges = Partial<
   Omit<
     KeyspaceSettings,
-    'partitioner' | 'splitKeys' | 'replicationFactor' | 'regions' | 'conflicts' | 'fixedFields'
+    | 'partitioner'
+    | 'splitKeys'
+    | 'hasHome'
+    | 'replicationFactor'
+    | 'regions'
+    | 'conflicts'
+    | 'fixedFields'
   >
 > & {
   /** If set, the change fails with CONFLICT unless these are the current rules. */

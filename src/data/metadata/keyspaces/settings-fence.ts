@@ -75,6 +75,12 @@ const modelSafeguards: NewerSetting = {
   isUsed: (used) => usesModelSafeguards(used) || Boolean(used.preparedCascades?.length),
 };
 
+const homes: NewerSetting = {
+  feature: 'homes',
+  action: "place a keyspace on its tenant's home replicas",
+  isUsed: ({ hasHome }) => hasHome === true,
+};
+
 const modelEvolution: NewerSetting = {
   feature: 'modelEvolution',
   action: 'store a schema with scalars, directives or defaults that earlier releases misread',
@@ -108,6 +114,7 @@ const regions: NewerSetting = {
 
 const newerModelSettings = [
   modelSafeguards,
+  homes,
   modelEvolution,
   caseFolding,
   writeDirectives,

@@ -16,6 +16,7 @@ import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
 import { hasChanges, targetsFor, type KeyspaceTarget } from './model-state.ts';
 import { addsMovableReference, becomesParent } from './new-cascades.ts';
+import { findNewPartitioners, type Partitioners } from './new-partitioners.ts';
 import { renewAfterMs, type PushLease } from './push-lease.ts';
 import { dropReplacedIndexes, keepReplacedIndexes } from './replaced-indexes.ts';
 import type { SchemaDirectory } from './schema-directory.ts';
@@ -28,6 +29,8 @@ export interface ApplyDeps {
   readonly directory: Directory;
   readonly indexBuilder: Pick<IndexBuilder, 'build' | 'wake'>;
   readonly schemas: SchemaDirectory;
+  /** Undefined in a store whose topology is fixed. */
+  readonly partitioners: Partitioners | undefined;
 }
 
 export interface PushPlan {
@@ -89,8 +92,21 @@ export async function applyPlan(
   const isWaiting =
     steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
   if (steps.some(showsUsersNewFields)) await deps.coordinator.clock.sleep(rulesCacheMs);
+  await requestPartitioners(deps, lease, targets);
   if (isNewVersion) await deps.schemas.publish(lease, schema, author);
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
+}
+
+async function requestPartitioners(
+  { partitioners }: ApplyDeps,
+  lease: PushLease,
+  targets: readonly KeyspaceTarget[],
+): Promise<void> {
+  // A keyspace may have gained too many ranges since the push was checked. The next push then reports that.
+  const changes = (await findNewPartitioners(partitioners, targets)).filter((one) => !one.obstacle);
+  if (changes.length === 0) return;
+  await lease.renew();
+  await partitioners?.request(changes);
 }
 
 function deferCascades(step: KeyspaceTarget, targets: readonly KeyspaceTarget[]): KeyspaceTarget {

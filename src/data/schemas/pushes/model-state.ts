@@ -3,7 +3,6 @@ import { toIndexInput } from '../../../replication/indexing/definition.ts';
 import { keyspaceFor } from '../../models/model-keyspace.ts';
 import type { Model } from '../../models/model.ts';
 import { partitionSplitKeys } from '../../models/partition.ts';
-import type { RegionCopies } from '../../../replication/placement/regions.ts';
 import { hasUnstartedCascade, withCascadeStarts } from '../../metadata/keyspaces/link.ts';
 import { preparedCascadesAfter } from '../../metadata/keyspaces/prepared-cascades.ts';
 import type { IndexInput } from '../../metadata/indexes/catalog-changes.ts';
@@ -33,11 +32,14 @@ export interface KeyspaceTarget {
   readonly deferredCascades?: readonly string[];
 }
 
+/** What the keyspace of a new model gets if the model does not say. */
+export type NewModelDefaults = Pick<Directory, 'defaultFactor' | 'defaultRegions' | 'givesHomes'>;
+
 /** Returns a target for each model, and for each of a tenant's keyspaces that stores another model. */
 export function targetsFor(
   models: readonly Model[],
   keyspaces: readonly Keyspace[],
-  { defaultFactor, defaultRegions }: Pick<Directory, 'defaultFactor' | 'defaultRegions'>,
+  defaults: NewModelDefaults,
 ): readonly KeyspaceTarget[] {
   const byName = new Map(keyspaces.map((keyspace) => [keyspace.name, keyspace]));
   const released = keyspaces.filter(
@@ -48,8 +50,7 @@ export function targetsFor(
       targetFor(
         keepParentMark(model, models, byName.get(model.name)),
         byName.get(model.name),
-        defaultFactor,
-        defaultRegions,
+        defaults,
       ),
     ),
     ...released.map(releaseTarget),
@@ -68,24 +69,22 @@ function keepParentMark(model: Model, models: readonly Model[], existing: Keyspa
 export function targetFor(
   model: Model,
   existing: Keyspace | undefined,
-  defaultFactor: number,
-  defaultRegions: readonly RegionCopies[] = [],
+  { defaultFactor, defaultRegions, givesHomes }: NewModelDefaults,
 ): KeyspaceTarget {
   const shape = shapeToStore(model.shape, existing);
   const { settings: declared, rules, indexes } = keyspaceFor({ ...model, shape });
   const placement = existing
     ? {
-        partitioner: existing.partitioner,
-        splitKeys: existing.splitKeys,
         replicationFactor: existing.replicationFactor,
         regions: existing.regions,
         leaderRegion: declared.replication === 'LEADER' ? existing.leaderRegion : undefined,
       }
     : { regions: declared.replicationFactor === undefined ? defaultRegions : undefined };
   const splits = shape.partitionBy === undefined ? {} : { splitKeys: partitionSplitKeys };
+  const partitioning = partitioningOf(declared, existing, givesHomes);
   const modelIndexes = indexes.map(({ name }) => name);
   const modeled = settingsWithDefaults(
-    { ...splits, ...placement, ...declared, rules, model: shape, modelIndexes },
+    { ...splits, ...placement, ...declared, ...partitioning, rules, model: shape, modelIndexes },
     existing?.replicationFactor ?? defaultFactor,
   );
   const fixedFields = fixedFieldsAfter(existing, modeled);
@@ -108,6 +107,20 @@ export function targetFor(
     ),
     addedIndexes: indexes.filter((wanted) => !stored.some((index) => serves(index, wanted))),
   };
+}
+
+/** A keyspace keeps these settings for life. If its partitioner changes, only the topology records that. */
+function partitioningOf(
+  declared: Partial<KeyspaceSettings>,
+  existing: Keyspace | undefined,
+  givesHomes: boolean,
+): Partial<KeyspaceSettings> {
+  if (existing) {
+    const { partitioner, splitKeys, hasHome } = existing;
+    return { partitioner, splitKeys, hasHome };
+  }
+  const { partitioner = 'RANGE' } = declared;
+  return givesHomes && partitioner === 'RANGE' ? { partitioner, hasHome: true } : {};
 }
 
 /** The keyspace of a removed model keeps its data and indexes. It loses its rules, which closes it to users. */

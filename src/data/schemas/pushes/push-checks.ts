@@ -33,7 +33,7 @@ export function findSettingsProblems(target: KeyspaceTarget, topology: Topology)
   const regionProblem = findRegionChange(target);
   if (regionProblem) return [regionProblem];
   const { name, existing, settings, droppedIndexes, addedIndexes } = target;
-  const fixed = (['conflicts', 'partitioner', 'replicationFactor'] as const).flatMap((setting) => {
+  const fixed = (['conflicts', 'replicationFactor'] as const).flatMap((setting) => {
     if (!existing || existing[setting] === settings[setting]) return [];
     const current = `${setting}: ${existing[setting]}`;
     const message = `Keyspace "${name}" has ${current}, and a push cannot change that to ${settings[setting]}.`;

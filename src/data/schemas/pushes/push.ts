@@ -8,6 +8,11 @@ import { applyPlan, endPush } from './apply-push.ts';
 import { needsPreparation } from '../../metadata/keyspaces/fixed-fields.ts';
 import { lookupsOf } from './interim-rules.ts';
 import { isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
+import {
+  describeNewPartitioner,
+  findNewPartitioners,
+  partitionerProblems,
+} from './new-partitioners.ts';
 import type { PushAuthor, PushRequest, PushResult } from './push-api.ts';
 import type { ModelProblem } from '../../service/records/stored-data.ts';
 import {
@@ -48,7 +53,7 @@ export async function pushSchema(
   try {
     const earlier = lease && (await takeOver(deps, lease));
     authorizeModels(request, earlier?.target);
-    const { version, keyspaces, targets, changes, isNewVersion } = await check(
+    const { version, keyspaces, targets, moves, changes, isNewVersion } = await check(
       deps,
       caller,
       request,
@@ -66,6 +71,8 @@ export async function pushSchema(
     if (!lease || (!hasWork && !earlier))
       return { version, applied: false, changes, building: buildingIndexes(found), ...plans };
     const { sdl, compiled } = request;
+    if (moves.length > 0)
+      await fenceOlderGateways(deps.coordinator, deps.cluster, 'change a partitioner', 'homes');
     await fenceForModels(deps.coordinator, deps.cluster, [
       { compiled },
       ...targets.map(({ settings, addedIndexes }) => ({ ...settings, indexes: addedIndexes })),
@@ -105,22 +112,24 @@ async function check(deps: PushDeps, caller: Caller, request: PushRequest, lease
     );
   };
   const keyspaces = await deps.directory.list(caller.tenant);
-  const targets = findTargets(deps, keyspaces, request);
+  const targets = await findTargets(deps, keyspaces, request);
   refuse(targets.flatMap((target) => findSettingsProblems(target, deps.cluster.topology)));
+  const moves = await findNewPartitioners(deps.partitioners, targets);
+  refuse(partitionerProblems(moves));
   refuse(await findReleaseProblems(deps, targets));
   // A rule could otherwise reveal the contents of a keyspace that the caller cannot read.
   for (const name of targets.flatMap(({ settings }) => lookupsOf(settings)))
     request.authorize(name);
   await deps.checkQuotas(caller, growthOf(targets));
   const scope = { previous: current?.compiled, review: request.review(current?.compiled), targets };
-  const changes = [...describeChanges(scope)];
+  const changes = [...describeChanges(scope), ...moves.map(describeNewPartitioner)];
   const isNewVersion = current?.sdl !== sdl || !isSameJson(current.compiled, compiled);
   if (isNewVersion && changes.length === 0)
     changes.push({ description: 'Store the file. No keyspace changes.', breaking: false });
   // This goes first, because `force` would not help.
   refuse(await findDataProblems({ ...deps, onPage: async () => lease?.renew() }, scope));
   if (lease && !force && changes.some(({ breaking }) => breaking)) throw forceRequired(changes);
-  return { version: current?.version ?? 0, keyspaces, targets, changes, isNewVersion };
+  return { version: current?.version ?? 0, keyspaces, targets, moves, changes, isNewVersion };
 }
 
 function authorizeModels(
@@ -139,12 +148,16 @@ async function readCurrent({ schemas }: PushDeps, { tenant }: Caller, request: P
   return current;
 }
 
-function findTargets(
+async function findTargets(
   { directory }: PushDeps,
   keyspaces: readonly Keyspace[],
   request: PushRequest,
-): readonly KeyspaceTarget[] {
-  const targets = targetsFor(request.compiled.models, keyspaces, directory);
+): Promise<readonly KeyspaceTarget[]> {
+  const { models } = request.compiled;
+  const { defaultFactor, defaultRegions } = directory;
+  const hasNewModel = models.some((model) => keyspaces.every(({ name }) => name !== model.name));
+  const givesHomes = hasNewModel && (await directory.canGiveHomes());
+  const targets = targetsFor(models, keyspaces, { defaultFactor, defaultRegions, givesHomes });
   for (const { name, existing } of targets) {
     request.authorize(name);
     if (existing) checkOpen(existing);

@@ -87,7 +87,9 @@ export class RangeBalancer {
     await this.#deps.ranges.pruneDroppedKeyspaces();
     const loads = await loadReports.collect();
     const earlier = this.#history.record(loads, this.#deps.clock.monotonicMs());
-    const keyspaces = (await this.#deps.directory.all()).filter(isRangePartitioned);
+    const keyspaces = (await this.#deps.directory.all()).filter(
+      (keyspace) => cluster.partitionerOf(keyspace) === 'RANGE',
+    );
     const stats = new Map<Keyspace, readonly RangeStats[]>();
     for (const keyspace of keyspaces) {
       const id = keyspaceId(keyspace);
@@ -185,8 +187,4 @@ export class RangeBalancer {
       for (const id of range.replicas) loads.set(id, (loads.get(id) ?? 0) + loadOf(range));
     return loads;
   }
-}
-
-function isRangePartitioned({ partitioner }: Keyspace): boolean {
-  return partitioner === 'RANGE';
 }

@@ -20,6 +20,7 @@ export interface RepairKeyspace {
   /** Former replicas retain their rows. Set for the topology record, which redirects outdated gateways. */
   readonly isKeptByOldReplicas?: true | undefined;
   readonly partitioner: PartitionerName;
+  /** With CONSISTENT_HASH, these are the placement's `hashedSplitKeys`. */
   readonly splitKeys: readonly string[];
   readonly partitions: number;
   /** The topology epoch of this placement. */
@@ -54,8 +55,12 @@ export function majorityOf(keyspace: RepairKeyspace, key: string): number {
 const ringSteps = 256;
 
 /** Returns the number of steps in a pass, which is the unit of progress. */
-export function stepCount({ partitioner, partitions }: RepairKeyspace): number {
-  return partitioner === 'CONSISTENT_HASH' ? partitions : ringSteps;
+export function stepCount(keyspace: RepairKeyspace): number {
+  return keyspace.partitioner === 'CONSISTENT_HASH' ? arcCount(keyspace) : ringSteps;
+}
+
+function arcCount({ partitions, splitKeys }: RepairKeyspace): number {
+  return partitions / (splitKeys.length + 1);
 }
 
 /** Builds a request for the digests of all partitions within `tokens`, which takes one statement. */
@@ -65,10 +70,13 @@ export function bucketRequest(keyspace: RepairKeyspace, tokens: TokenRange): Buc
   return { tenant, storageName, tokens, bucketing, ...(within ? { keys: within } : {}) };
 }
 
-export function bucketingOf({ partitioner, partitions, splitKeys }: RepairKeyspace): Bucketing {
+export function bucketingOf(keyspace: RepairKeyspace): Bucketing {
+  const { partitioner, partitions, splitKeys } = keyspace;
   switch (partitioner) {
     case 'CONSISTENT_HASH':
-      return { arcs: partitions };
+      return splitKeys.length === 0
+        ? { arcs: partitions }
+        : { splitKeys, arcsPerRange: arcCount(keyspace) };
     case 'MODULO_HASH':
       return { divisor: partitions };
     case 'RANGE':
@@ -88,19 +96,22 @@ export function partitionSlice(
 ): PartitionSlice {
   const { tenant, storageName, partitioner, partitions, splitKeys } = keyspace;
   const scope = { tenant, storageName };
+  const keysOf = (range: number) => ({ from: splitKeys[range - 1], to: splitKeys[range] });
   switch (partitioner) {
-    case 'CONSISTENT_HASH':
-      return { ...scope, tokens: intersect(tokensOfArcs(partitions, partition), within) };
+    case 'CONSISTENT_HASH': {
+      const arcs = arcCount(keyspace);
+      const tokens = intersect(tokensOfArcs(arcs, partition % arcs), within);
+      if (splitKeys.length === 0) return { ...scope, tokens };
+      return { ...scope, tokens, keys: keysOf(Math.floor(partition / arcs)) };
+    }
     case 'MODULO_HASH':
       return {
         ...scope,
         tokens: within,
         modulo: { divisor: partitions, remainder: partition },
       };
-    case 'RANGE': {
-      const keys = { from: splitKeys[partition - 1], to: splitKeys[partition] };
-      return { ...scope, tokens: within, keys };
-    }
+    case 'RANGE':
+      return { ...scope, tokens: within, keys: keysOf(partition) };
   }
 }
 

@@ -74,13 +74,11 @@ describe('steps', () => {
     expect(result.breakingChanges).toContain('Query.note was removed.');
   });
 
-  test.each([
-    ['conflicts: SIBLINGS', 'Keep @model(conflicts: MERGE)'],
-    ['partitioner: RANGE', 'Keep @model(partitioner: CONSISTENT_HASH)'],
-  ])('changing to %s is impossible', (setting, hint) => {
-    expect(plan(task(''), task('', `@model(${setting})`))).toMatchObject({
+  test('changing the conflict policy is impossible', () => {
+    const hint = expect.stringContaining('Keep @model(conflicts: MERGE)');
+    expect(plan(task(''), task('', '@model(conflicts: SIBLINGS)'))).toMatchObject({
       steps: [],
-      impossibleChanges: [{ model: 'Task', hint: expect.stringContaining(hint) }],
+      impossibleChanges: [{ model: 'Task', hint }],
     });
   });
 });

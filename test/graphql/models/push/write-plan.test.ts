@@ -18,7 +18,7 @@ const plain = { id: '', fixed: '' };
 const planOf = (sdl, changes = {}, regions = []) => {
   const { models } = compile(sdl);
   const settingsOf = (model) => ({
-    ...targetFor(model, undefined, 3, regions).settings,
+    ...targetFor(model, undefined, { defaultFactor: 3, defaultRegions: regions }).settings,
     ...changes[model.name],
   });
   return planWrites(models, new Map(models.map((model) => [model.name, settingsOf(model)])));

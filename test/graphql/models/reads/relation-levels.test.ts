@@ -60,7 +60,11 @@ test('a cut-off region serves the relations of a list at its local levels', asyn
   const bench = new RegionBench();
   const compiled = compile(sdl);
   for (const model of compiled.models) {
-    const { regions: _, replicationFactor: __, ...rest } = targetFor(model, undefined, 3).settings;
+    const {
+      regions: _,
+      replicationFactor: __,
+      ...rest
+    } = targetFor(model, undefined, { defaultFactor: 3 }).settings;
     await bench.keyspace(model.name, rest);
   }
   const assembled = bench.gateways.get('us');

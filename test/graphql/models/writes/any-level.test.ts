@@ -51,7 +51,7 @@ async function open() {
     regions: _regions,
     replicationFactor: _factor,
     ...settings
-  } = targetFor(compiled.models[0], undefined, 3).settings;
+  } = targetFor(compiled.models[0], undefined, { defaultFactor: 3 }).settings;
   await bench.keyspace('Post', settings);
   const clients = {};
   const runners = [];

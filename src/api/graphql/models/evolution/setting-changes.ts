@@ -2,14 +2,16 @@ import type { Model, ModelSettings } from '../../../../data/models/model.ts';
 import { settingsWithDefaults } from '../../../../data/metadata/keyspaces/keyspace-record.ts';
 import type { ImpossibleChange, SettingChanges } from './push-plan.ts';
 
-const immutableSettings = ['conflicts', 'partitioner'];
+const immutableSettings = ['conflicts'];
 
 /** Stands for the cluster's replication factor, which a schema does not know. */
 const clusterDefault = 0;
 
 function effectiveSettings({ settings }: Model): ModelSettings {
   const all = Object.entries(settingsWithDefaults(settings, clusterDefault));
-  return Object.fromEntries(all.filter(([, value]) => !Array.isArray(value))) as ModelSettings;
+  // A push compares the partitioner with the keyspace's, because the previous schema need not have named it.
+  const compared = all.filter(([name, value]) => name !== 'partitioner' && !Array.isArray(value));
+  return Object.fromEntries(compared) as ModelSettings;
 }
 
 /** A setting that is removed from the file returns to its default, except that the replication factor stays. */

@@ -26,7 +26,7 @@ import {
 import type { Row } from '../connection/connection.ts';
 import {
   bucketDigests,
-  bucketingValue,
+  bucketingValues,
   fillTokens,
   keyDigests,
   rowsWithoutToken,
@@ -48,7 +48,7 @@ export function bucketsKind(
   return alone({
     name: 'bucket_digests',
     statement: bucketDigests(request, isFullRing),
-    values: [...scopeValues(request), bucketingValue(bucketing), ...bounds],
+    values: [...scopeValues(request), ...bucketingValues(bucketing), ...bounds],
     reply: (rows) =>
       new Map(
         rows.map(([bucket, count, digest]) => [

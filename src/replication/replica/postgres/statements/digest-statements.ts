@@ -62,16 +62,20 @@ const bucketSql = {
   arcs: (param: number) => `(c.token * $${param}::int8) >> 32`,
   divisor: (param: number) => `c.token % $${param}::int8`,
   splitKeys: (param: number) => `width_bucket(c.key, $${param}::text[])`,
+  grid: (param: number) =>
+    `width_bucket(c.key, $${param}::text[]) * $${param + 1}::int8 + ((c.token * $${param + 1}::int8) >> 32)`,
 } as const;
 
 function bucketingName(bucketing: Bucketing): keyof typeof bucketSql {
   if ('arcs' in bucketing) return 'arcs';
+  if ('arcsPerRange' in bucketing) return 'grid';
   return 'divisor' in bucketing ? 'divisor' : 'splitKeys';
 }
 
-export function bucketingValue(bucketing: Bucketing): unknown {
-  if ('arcs' in bucketing) return bucketing.arcs;
-  return 'divisor' in bucketing ? bucketing.divisor : bucketing.splitKeys;
+export function bucketingValues(bucketing: Bucketing): readonly unknown[] {
+  if ('arcs' in bucketing) return [bucketing.arcs];
+  if ('arcsPerRange' in bucketing) return [bucketing.splitKeys, bucketing.arcsPerRange];
+  return ['divisor' in bucketing ? bucketing.divisor : bucketing.splitKeys];
 }
 
 /**
@@ -85,9 +89,10 @@ export function bucketDigests(request: BucketRequest, isFullRing: boolean): Stat
   const where = scopeConditions(request, byKeys ? byPrimaryKey : inKeyspace);
   const name = bucketingName(bucketing);
   const param = where.next;
+  const bound = param + bucketingValues(bucketing).length;
   const between = isFullRing
     ? ''
-    : `and c.token >= $${param + 1}::int8 and c.token < $${param + 2}::int8`;
+    : `and c.token >= $${bound}::int8 and c.token < $${bound + 1}::int8`;
   return {
     name: `quorate_buckets_${name}${where.name}${isFullRing ? '_whole' : ''}${byKeys ? '_by_keys' : ''}`,
     text: `
