@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { digestOf } from '../../src/replication/causality/cell-codec.ts';
+import { digestOf, storedBytes } from '../../src/replication/causality/cell-codec.ts';
 import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
 import { createLwwCell } from '../../src/replication/causality/convergence.ts';
 import { PI } from '../../src/replication/causality/dot.ts';
@@ -142,6 +142,30 @@ describe.each([
     expect(found).toEqual(expected(cells, bucketing, isInScope));
     expect(await buckets(bucketing, { keys })).toEqual(expected(cells, bucketing, isBetween));
     expect((await buckets(bucketing, { storageName: 'other' })).size).toBe(0);
+  });
+
+  test('come with samples of the rows that have the lowest tokens', async () => {
+    const cells = await some(40);
+    await replica.prepare(ref('promised'), 4_097, inTime());
+    const keys = [...cells.keys(), 'promised'].sort((a, b) => tokenOf(a) - tokenOf(b));
+    const sample = (limit: number) => {
+      const rows = keys
+        .slice(0, limit)
+        .filter((key) => cells.has(key))
+        .map((key) => [key, Buffer.byteLength(key) + storedBytes(cells.get(key)!)] as const);
+      const endToken = limit < keys.length ? tokenOf(keys[limit]!) : fullRing.to;
+      return { endToken, count: rows.length, bytes: rows.reduce((sum, [, n]) => sum + n, 0), rows };
+    };
+    const requests = [
+      { ...scope(), limit: 10, listsKeys: true },
+      { ...scope(), storageName: 'other', limit: 10, listsKeys: true },
+      { ...scope(), limit: keys.length, listsKeys: false },
+    ];
+    expect(await replica.sampleSizes(requests, inTime())).toEqual([
+      sample(10),
+      { endToken: fullRing.to, count: 0, bytes: 0, rows: [] },
+      { ...sample(keys.length), rows: [] },
+    ]);
   });
 
   test('ignore rows that are only promised or were purged', async () => {

@@ -3,6 +3,7 @@ import { emptyCell } from '../../src/replication/causality/cell.ts';
 import { acceptKind } from '../../src/replication/replica/postgres/calls/accept-calls.ts';
 import { callKinds } from '../../src/replication/replica/postgres/calls/cell-calls.ts';
 import { connect } from '../../src/replication/replica/postgres/connection/connection.ts';
+import { sampleKind } from '../../src/replication/replica/postgres/calls/sample-calls.ts';
 import * as digests from '../../src/replication/replica/postgres/calls/digest-calls.ts';
 import { hintKinds } from '../../src/replication/replica/postgres/calls/hint-calls.ts';
 import * as indexes from '../../src/replication/replica/postgres/calls/index-calls.ts';
@@ -91,6 +92,7 @@ const calls = {
   countEntries: [indexes.countEntriesKind({ ...indexed, from: '1:3', to: '1;', limit: 10 })],
   buckets: [digests.bucketsKind({ ...scope, tokens, bucketing: { arcs: 256 } })],
   keyDigests: [digests.keysKind({ ...scope, tokens: [tokens], limit: 10 })],
+  sampleSizes: [sampleKind([{ ...scope, limit: 10, listsKeys: true }])],
   copyOut: [copyOutKind({ ...scope, tokens, limit: 10, bytes: 1e6 })],
   copyIn: [copyInKind({ ...scope, columns: copied }, { clock, deadlineMs, epoch: 1 })],
   withoutToken: [digests.withoutTokenKind(10)],

@@ -227,6 +227,8 @@ export class FaultyReplica implements Replica {
   keyDigests(request: KeyRequest, options: CallOptions): Promise<KeyDigestPage> {
     return this.#act('digests', undefined, options, () => this.inner.keyDigests(request));
   }
+  sampleSizes: Replica['sampleSizes'] = (requests, options) =>
+    this.#act('digests', undefined, options, () => this.inner.sampleSizes(requests));
   fillTokens(_limit: number, options: CallOptions): Promise<number> {
     return this.#act('digests', undefined, options, () => this.inner.fillTokens());
   }

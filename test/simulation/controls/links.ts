@@ -134,6 +134,8 @@ export class PassingLink implements Replica {
   keyDigests(request: KeyRequest, options: CallOptions): Promise<KeyDigestPage> {
     return this.inner.keyDigests(request, options);
   }
+  sampleSizes: Replica['sampleSizes'] = (requests, options) =>
+    this.inner.sampleSizes(requests, options);
   fillTokens(limit: number, options: CallOptions): Promise<number> {
     return this.inner.fillTokens(limit, options);
   }

@@ -238,6 +238,8 @@ export class Link implements Replica {
   keyDigests(request: KeyRequest, { deadlineMs }: CallOptions): Promise<KeyDigestPage> {
     return this.#plain('keyDigests', deadlineMs, (to, options) => to.keyDigests(request, options));
   }
+  sampleSizes: Replica['sampleSizes'] = (requests, { deadlineMs }) =>
+    this.#plain('sampleSizes', deadlineMs, (to, options) => to.sampleSizes(requests, options));
   fillTokens(limit: number, { deadlineMs }: CallOptions): Promise<number> {
     return this.#plain('fillTokens', deadlineMs, (to, options) => to.fillTokens(limit, options));
   }

@@ -1,8 +1,8 @@
 import { ballotOf, emptyCell, registerOf } from '../../../src/replication/causality/cell.ts';
-import { digestOf } from '../../../src/replication/causality/cell-codec.ts';
+import { digestOf, storedBytes } from '../../../src/replication/causality/cell-codec.ts';
 import { deletedAtMs } from '../../../src/replication/causality/deleted-at.ts';
 import { compareKeys } from '../../../src/replication/placement/key-order.ts';
-import { tokenOf } from '../../../src/replication/placement/token.ts';
+import { RING_SIZE, tokenOf } from '../../../src/replication/placement/token.ts';
 import {
   bucketOf,
   emptyBucket,
@@ -22,6 +22,7 @@ import type {
   RepairProgress,
 } from '../../../src/replication/replica/digest-source.ts';
 import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
+import type { RowSample, SampleRequest } from '../../../src/replication/replica/size-sampler.ts';
 import type { MemoryRow } from './memory-rows.ts';
 
 /** Implements `DigestSource.bucketDigests`. */
@@ -51,6 +52,29 @@ export function listKeyDigests(rows: Iterable<MemoryRow>, request: KeyRequest): 
     .sort((a, b) => compareByToken(a.key, b.key))
     .slice(0, limit);
   return { keys, exhausted: keys.length < limit };
+}
+
+/** Implements `SizeSampler.sampleSizes`. */
+export function sampleRows(
+  all: Iterable<MemoryRow>,
+  requests: readonly SampleRequest[],
+): readonly RowSample[] {
+  const byKeyspace = Map.groupBy(all, ({ ref }) => `${ref.tenant}\0${ref.storageName}`);
+  return requests.map(({ tenant, storageName, limit, listsKeys }) => {
+    const sorted = (byKeyspace.get(`${tenant}\0${storageName}`) ?? [])
+      .map(({ ref, cell }) => ({ key: ref.key, token: tokenOf(ref.key), cell }))
+      .sort((a, b) => a.token - b.token);
+    const rows = sorted
+      .slice(0, limit)
+      .filter(({ cell }) => cell.context.size > 0)
+      .map(({ key, cell }) => [key, Buffer.byteLength(key) + storedBytes(cell)] as const);
+    return {
+      endToken: sorted[limit]?.token ?? RING_SIZE,
+      count: rows.length,
+      bytes: rows.reduce((sum, [, bytes]) => sum + bytes, 0),
+      rows: listsKeys ? rows : [],
+    };
+  });
 }
 
 /** Implements `TombstoneStore.listTombstones`. */

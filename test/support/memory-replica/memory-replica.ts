@@ -28,12 +28,14 @@ import type {
 } from '../../../src/replication/replica/digest-source.ts';
 import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
 import { refName } from '../../../src/replication/replica/cell-ref.ts';
+import type { RowSample, SampleRequest } from '../../../src/replication/replica/size-sampler.ts';
 import {
   computeBucketDigests,
   findTombstones,
   listKeyDigests,
   MemoryRepairLeases,
   purgeRow,
+  sampleRows,
 } from './memory-digests.ts';
 import { MemoryIdentity } from './memory-identity.ts';
 import { isLockChange } from '../../../src/replication/transactions/lock-changes.ts';
@@ -289,6 +291,9 @@ export class MemoryReplica implements Replica {
   }
   async keyDigests(request: KeyRequest): Promise<KeyDigestPage> {
     return listKeyDigests(this.#rows.values(), request);
+  }
+  async sampleSizes(requests: readonly SampleRequest[]): Promise<readonly RowSample[]> {
+    return sampleRows(this.#rows.values(), requests);
   }
   async fillTokens(): Promise<number> {
     return 0;

@@ -33,6 +33,8 @@ export abstract class MaintenanceCalls {
     this.guardVote('bucket_digests', options, () => this.inner.bucketDigests(request, options));
   keyDigests: Replica['keyDigests'] = (request, options) =>
     this.guardVote('key_digests', options, () => this.inner.keyDigests(request, options));
+  sampleSizes: Replica['sampleSizes'] = (requests, options) =>
+    this.guardVote('sample_sizes', options, () => this.inner.sampleSizes(requests, options));
   fillTokens: Replica['fillTokens'] = (limit, options) =>
     this.guard('fill_tokens', () => this.inner.fillTokens(limit, options));
   listTombstones: Replica['listTombstones'] = (request, options) =>

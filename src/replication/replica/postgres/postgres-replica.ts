@@ -41,6 +41,7 @@ import { copyInKind, copyOutKind } from './calls/row-copy-calls.ts';
 import { connect, type Connection } from './connection/connection.ts';
 import { hintKinds } from './calls/hint-calls.ts';
 import * as indexCalls from './calls/index-calls.ts';
+import { sampleKind } from './calls/sample-calls.ts';
 import * as digestCalls from './calls/digest-calls.ts';
 import { intentsKind } from './calls/intent-calls.ts';
 import { historyKind } from './calls/history-calls.ts';
@@ -207,6 +208,9 @@ export class PostgresReplica implements Replica {
   keyDigests(request: KeyRequest, { deadlineMs }: CallOptions): Promise<KeyDigestPage> {
     return this.#reads.call(digestCalls.keysKind(request), undefined, deadlineMs);
   }
+
+  sampleSizes: Replica['sampleSizes'] = (requests, { deadlineMs }) =>
+    this.#reads.call(sampleKind(requests), undefined, deadlineMs);
 
   async fillTokens(limit: number, { deadlineMs }: CallOptions): Promise<number> {
     const kind = digestCalls.withoutTokenKind(limit);
