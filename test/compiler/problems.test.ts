@@ -39,6 +39,32 @@ const cases = {
     [`${task('')} type »Query { a: ID }`, 'are generated from models'],
     [task('n(»a: ID): ID'), 'cannot have arguments'],
   ],
+  partitionBy: [
+    ...[
+      ['m: ID! @immutable', 'it has no such field. Did you mean "m"?'],
+      ['n: ID!', 'it can change, and a record cannot move to another partition. Add @immutable'],
+      ['n: ID @immutable', 'it can be null. Write "n: ID!"'],
+      ['n: ID @createdBy', 'it can be null'],
+      ['n: String! @immutable @caseInsensitive', 'Remove @caseInsensitive'],
+      ['n: DateTime! @createdAt', 'its type is DateTime!'],
+      ['m: ID! n: Task @belongsTo(field: "m")', 'Write partitionBy: "m"'],
+      ...['[ID!]', 'Int', 'Float', 'Boolean', 'JSON', 'Decimal'].map((type) => [
+        `n: ${type}! @immutable`,
+        `its type is ${type}!. Use a field of type ID!, String! or an enum`,
+      ]),
+    ].map(([fields, text]) => [task(fields, '@model(partitionBy: »"n")'), text]),
+    [task('n: Place! @immutable', '@model(partitionBy: »"n")') + place, 'its type is Place!'],
+    [task('', '@model(partitionBy: »"id")'), 'Name a field that many records share'],
+    [task('n: ID! @immutable »@default(value: "a")', '@model(partitionBy: "n")'), 'Remove one'],
+    [
+      task('n: ID! @immutable', '@model(partitionBy: "n", partitioner: »CONSISTENT_HASH)'),
+      'requires the RANGE partitioner; got CONSISTENT_HASH. Remove "partitioner"',
+    ],
+    [
+      task('n: ID! »@immutable', '@model(partitionBy: "n", conflicts: LAST_WRITE_WINS)'),
+      'Remove "conflicts"',
+    ],
+  ],
   '@caseInsensitive': [
     ...['ID', 'Int', 'DateTime', 'JSON', '[ID!]', '[[String]]'].map((type) => [
       task(`n: ${type} »@caseInsensitive`),

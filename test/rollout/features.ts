@@ -372,6 +372,16 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     isInBackup: true,
   },
   { name: 'onDelete on a field that can change', level: 12, ...cascade('replyTo: ID') },
+  {
+    name: 'partitionBy',
+    level: 12,
+    enable: `pushSchema(sdl: ${JSON.stringify('type Note @model(partitionBy: "topic") { id: ID! topic: ID! @immutable }')}) { applied }`,
+    proof: [
+      [put('key: "3c2569b2-1", value: { topic: "a" }', 'Note'), stored],
+      [put('key: "1", value: { topic: "a" }', 'Note'), 'BAD_USER_INPUT'],
+    ],
+    isInBackup: true,
+  },
 ];
 
 /** Sorted by level. */

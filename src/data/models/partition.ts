@@ -1,4 +1,5 @@
 /** Relates the IDs of a model with `partitionBy` to its records. See docs/internals/data-model.md. */
+import { marked, phrase, StoreError } from '../../base/errors.ts';
 import { tokenOf } from '../../replication/placement/token.ts';
 import type { RecordShape } from './model.ts';
 import { isMembers, memberOf } from './validation/misfit.ts';
@@ -22,4 +23,22 @@ export function prefixOfRecord({ partitionBy }: RecordShape, json: string): stri
   const record: unknown = JSON.parse(json);
   const value = isMembers(record) ? memberOf(record, partitionBy) : undefined;
   return typeof value === 'string' ? partitionPrefix(value) : '';
+}
+
+/** Returns BAD_USER_INPUT unless the key starts with the record's prefix. The error describes `json`, so that must not be a stored value. */
+export function checkPartition(
+  shape: RecordShape,
+  key: string,
+  json: string,
+): StoreError | undefined {
+  const prefix = prefixOfRecord(shape, json);
+  if (key.startsWith(prefix)) return undefined;
+  const field = marked('field', shape.partitionBy ?? '');
+  const message = phrase`The ID of this ${shape.name} must start with "${prefix}", the prefix for its value of "${field}". Use that prefix, or create the record without an ID. An existing record cannot move to another value.`;
+  return new StoreError('BAD_USER_INPUT', message, {
+    keyspace: shape.name,
+    key,
+    field: 'id',
+    prefix,
+  });
 }

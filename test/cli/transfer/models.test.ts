@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { partitionPrefix } from '../../../src/data/models/partition.ts';
 import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
 import { fakeSchemas, pushedSchema } from '../../gateway/models/models-edge.ts';
 import { servicesOf } from '../../graphql/models/support.ts';
@@ -33,8 +34,13 @@ const modelOf = (name, { settings, generated }) => `
     title: String! @check(maxLength: 10, message: "Too long.")
     stars: Int @check(min: 1)
   }`;
+const partitioned = ['Line', 'LineCopy'].map(
+  (name) => `type ${name} @model(partitionBy: "roomId") {
+    id: ID! @generated  roomId: ID! @immutable  text: String  key: String }`,
+);
 const sdl = kinds
   .map((kind) => modelOf(kind.name, kind) + modelOf(`${kind.name}Copy`, kind))
+  .concat(partitioned)
   .join('');
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-models-'));
@@ -208,4 +214,53 @@ test('a record from before a stricter schema may stay as it is', async () => {
   const write = { keyspace: 'Post0', key: 'lax', value: JSON.stringify(value) };
   await assembled.store.put(admin, { ...write, record: { action: 'create', shape } }, {});
   expect(await load('WRITER', 'Post0', [{ key: 'lax', value }])).toMatchObject({ kept: 1 });
+});
+
+describe('a partitioned model', () => {
+  test.each([
+    ['CSV', 'room_id,text\nROOM,z\nROOM,a\nROOM,a\n', []],
+    [
+      'CSV with other names',
+      'Lines\n\nplace;text\nROOM;z\nROOM;a\nROOM;a\n',
+      ['--map', 'place=roomId'],
+    ],
+    ['CSV with old IDs', 'id,roomId,text\n3,ROOM,z\n2,ROOM,a\n1,ROOM,a\n', ['--ignore', 'id']],
+    ['JSON on one line', JSON.stringify([...'zaa'].map((text) => ({ roomId: 'ROOM', text }))), []],
+    [
+      'a field named key',
+      toLines([...'zaa'].map((text) => ({ key: 'k', roomId: 'ROOM', text }))),
+      [],
+    ],
+  ])('%s gets IDs in order, and the same ones when it is resumed', async (room, text, options) => {
+    const again = (...more) =>
+      load('WRITER', 'Line', text.replaceAll('ROOM', room), ...options, ...more);
+    expect(await again('--skip', '2')).toMatchObject({ written: 1, kept: 0, replaced: 0 });
+    expect(await again()).toMatchObject({ written: 2, kept: 1, replaced: 0 });
+    expect(await again()).toMatchObject({ written: 0, kept: 3 });
+    const rows = await exported('Line', partitionPrefix(room));
+    expect(rows.map(({ value }) => value.text)).toEqual([...'zaa']);
+  });
+
+  test('every form of export keeps its IDs', async () => {
+    await mutate('WRITER', 'createLine(input: { roomId: "r", key: "k" })');
+    const rows = await exported('Line');
+    expect(await load('WRITER', 'LineCopy', rows)).toMatchObject({ written: rows.length });
+    for (const options of [['--format', 'csv'], ['--columns'], ['--columns', '--format', 'csv']]) {
+      const { out } = await run('WRITER', 'export', 'Line', ...options);
+      expect(await load('WRITER', 'LineCopy', out)).toMatchObject({ kept: rows.length });
+    }
+    expect(await exported('LineCopy')).toEqual(rows);
+  });
+
+  test('a wrong ID or a missing value stops the import before it writes', async () => {
+    const prefix = partitionPrefix('new');
+    const rows = [{ roomId: 'new' }, { id: '7', roomId: 'new' }, { text: 'a' }];
+    expect(await load('WRITER', 'Line', rows)).toMatch(
+      new RegExp(
+        `2: the ID must start with "${prefix}".*--ignore id.*3: .*"roomId" is required`,
+        's',
+      ),
+    );
+    expect(await exported('Line', prefix)).toEqual([]);
+  });
 });

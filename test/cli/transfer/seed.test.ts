@@ -24,6 +24,7 @@ const sdl = `
     tags: [String!]
     author: Profile @belongsTo(field: "authorId")
   }
+  type Visit @model(partitionBy: "page") { id: ID! page: String! @immutable }
   type Profile @model { id: ID! name: String! @check(maxLength: 5, message: "Too long.") }`;
 
 const { directory, save } = temporaryFiles();
@@ -64,8 +65,8 @@ const ada = { id: 'ada', name: 'Ada' };
 test.each([
   ['{"Profile": [],}', 'seed.json:1:16: Remove the comma before "}".'],
   ['{}\n{}', 'seed.json:2:1: Expected the end of the file; got {. A seed file holds one object.'],
-  ['[]', 'The top level must be an object with Comment, Article, Profile'],
-  [{ Profiles: [] }, 'the unknown member "Profiles". Expected: Comment, Article, Profile.'],
+  ['[]', 'The top level must be an object with Comment, Article, Visit, Profile'],
+  [{ Profiles: [] }, 'the unknown member "Profiles". Expected: Comment, Article, Visit, Profile.'],
   ['{"Profile": [], "Profile": []}', 'has the member "Profile" twice'],
   [{ Profile: ada }, 'Profile must be a list'],
   [{ Profile: [ada, { name: 'Ben' }] }, 'seed.json:7:3: Profile[1] must be an object with an "id"'],
@@ -142,4 +143,13 @@ test('names a record whose unique value a stored record has, and continues once 
     /^seed.json:3:3: Article "late": .*"bySlug".*\nStopped importing/,
   );
   expect(await start({ Article: [article('late')] }, data)).toMatch(/^Imported 1 record from/);
+});
+
+test('the records of a partitioned model need no IDs, and a second start adds none', async () => {
+  expect(await start({ Visit: [{ id: 'x', page: 'a' }, {}] })).toMatch(
+    /Visit "x": the ID must start with "3c2569b2-".*leave the ID out.\n.*Visit: .*"page" is required/,
+  );
+  const seed = { Visit: [{ page: 'a' }, { page: 'a' }, { id: '3c2569b2-x', page: 'a' }] };
+  expect(await start(seed)).toMatch(/^Imported 3 records/);
+  expect(await start(seed)).toMatch(/^Imported 0 records/);
 });

@@ -5,13 +5,15 @@ import fc from 'fast-check';
 import { parseExact } from '../../../packages/client/src/exact-json.ts';
 import { subjectOf } from '../../../packages/client/src/identity/credential-owner.ts';
 import { generatedId } from '../../../packages/client/src/models/writes/generated-id.ts';
+import { partitionPrefix } from '../../../packages/client/src/models/writes/partition-prefix.ts';
+import { partitionPrefix as storedPrefix } from '../../../src/data/models/partition.ts';
 import { compile } from '../../graphql/models/support.ts';
 import { tokenOf } from '../fake-network.ts';
 import { memoryStorage } from '../typed-world.ts';
 import { createWorld, finish, pass } from '../world.ts';
 
 /** The gateway's tests use the same vectors. */
-const { sdl, vectors } = JSON.parse(
+const { sdl, vectors, partitioned } = JSON.parse(
   readFileSync(new URL('../../fixtures/generated-ids.json', import.meta.url), 'utf8'),
 );
 
@@ -20,6 +22,20 @@ test.each(vectors)('the vector of $name gives its ID', (vector) => {
   const user = subjectOf(claims ? tokenOf('any', claims) : 'an API key');
   const creation = { user, idempotencyKey, alias, input: parseExact(input) };
   expect(generatedId(compile(sdl).models[0], creation)).toBe(id);
+});
+
+test.each(partitioned.vectors)('the vector of $name gives its ID', (vector) => {
+  const { claims, idempotencyKey, alias, input, id } = vector;
+  const user = subjectOf(claims ? tokenOf('any', claims) : 'an API key');
+  const model = compile(partitioned.sdl).models.find(({ name }) => name === vector.model);
+  const creation = { user, idempotencyKey, alias, input: parseExact(input) };
+  expect(generatedId({ ...model, shape: model.apiShape ?? model.shape }, creation)).toBe(id);
+});
+
+test('both sides compute the same prefix for any text', () => {
+  const unit = fc.nat(0xffff).map((code) => String.fromCharCode(code));
+  const values = fc.oneof(fc.string({ size: 'large' }), fc.string({ unit }), fc.constant('\ud800'));
+  fc.assert(fc.property(values, (value) => partitionPrefix(value) === storedPrefix(value)));
 });
 
 const text = fc.string({ unit: 'grapheme', maxLength: 5 });

@@ -36,7 +36,7 @@ export class Author {
     return id === '' ? null : (JSON.parse(id) as unknown[])[1];
   }
 
-  correct(id: string): void {
+  correct(id = this.id): void {
     if (id === this.id) return;
     this.#corrected = id;
     try {

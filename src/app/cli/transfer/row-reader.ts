@@ -20,6 +20,7 @@ import { checkRow, type Row } from './row.ts';
 import { TableChoice } from './tables.ts';
 import { modelJsonRows, startsWithTable } from './typed/json-rows.ts';
 import type { ModelOptions } from './typed/model-table.ts';
+import { createRowIds } from './typed/row-ids.ts';
 import { TimeZone } from './typed/time-zone.ts';
 
 /**
@@ -66,7 +67,7 @@ export function createRowReader(flags: Flags): RowReader {
       if (wrapping && !isJson)
         throw new UsageError('--unwrap applies to JSON, but the file is CSV.');
       const options = { ...csv, wrapping, notify };
-      const model = shape && { ...options, ...typed, shape };
+      const model = shape && { ...options, ...typed, shape, nextId: createRowIds(shape, notify) };
       const rows = isJson ? readJson(peeked, options, model) : csvRows(peeked, options, model);
       for await (const row of rows) {
         if (row.versions.length > 0) checkRow(row);

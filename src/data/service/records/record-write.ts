@@ -2,6 +2,7 @@ import { badInput } from '../../../base/errors.ts';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import { withDistinctSet, withDistinctSets } from '../../models/distinct-sets.ts';
 import type { RecordShape } from '../../models/model.ts';
+import { checkPartition } from '../../models/partition.ts';
 import { isProtected } from '../../models/protected-fields.ts';
 import { checkEdits } from '../../models/validation/check-edits.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
@@ -66,7 +67,7 @@ export function prepareContent(
 ): Content & { readonly protection?: Protection } {
   const shape = shapeOf(keyspace, args);
   if (!shape) return given;
-  const { key, record, context } = args;
+  const { key, record } = args;
   const { value, edits } = given;
   const author = authorOf(caller);
   // While a push is published, either shape can be the newer one.
@@ -76,17 +77,27 @@ export function prepareContent(
   const whole = value && completeRecord(shape, value, { before: undefined, sub, nowMs });
   if (edits) checkEdits(shape, edits, key);
   else if (whole !== null) checkRecord(shape, whole, key);
-  if (record && context !== undefined && !policies[keyspace.conflicts].consensus) {
-    const message = `Model ${shape.name} uses ${keyspace.conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
-    throw badInput(message, 'context');
-  }
+  checkContext(keyspace, shape, args);
   const content = record ? { value: whole, edits } : withoutRepeats(shape, given);
+  // A generic put that leaves out its author is checked once it is known to create the record.
+  const misplaced = content.value && checkPartition(keyspace.model ?? shape, key, content.value);
+  if (misplaced) throw misplaced;
   if (!isProtected(shape)) return content;
   return {
     value: content.value,
     edits: content.edits && completeEdits(shape, content.edits, nowMs),
     protection: { shape, author },
   };
+}
+
+function checkContext(
+  { conflicts }: Keyspace,
+  { name }: RecordShape,
+  { record, context }: RecordArguments,
+): void {
+  if (!record || context === undefined || policies[conflicts].consensus) return;
+  const message = `Model ${name} uses ${conflicts}, which cannot check a context. Remove "context", or use a model with conflicts: MERGE.`;
+  throw badInput(message, 'context');
 }
 
 function withoutRepeats(shape: RecordShape, { value, edits }: Content): Content {

@@ -28,6 +28,7 @@ import { testsValue } from '../../../replication/merging/edit.ts';
 import { latestExpiry } from '../../../replication/merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
 import { declaredRecord } from '../../models/declared-members.ts';
+import { checkPartition } from '../../models/partition.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Draft } from '../../../replication/paxos/proposer.ts';
 import { isInConflict, toEntry } from '../entry.ts';
@@ -283,7 +284,8 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
   const stored = live[0]?.value;
   const error = stored
     ? checkReplacement(shape, { key, before: stored, value: change.value })
-    : checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author);
+    : (checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author) ??
+      checkPartition(shape, key, change.value));
   if (error) return refuse(error);
   // The other fields have passed already, and their patterns can be costly.
   const stamps = {

@@ -5,7 +5,7 @@ import { hasGeneratedForm } from '../../../../src/data/models/protected-fields.t
 import { admin, user, withModels } from '../support.ts';
 
 /** The client's tests use the same vectors. */
-const { sdl, vectors } = JSON.parse(
+const { sdl, vectors, partitioned } = JSON.parse(
   readFileSync(new URL('../../../fixtures/generated-ids.json', import.meta.url), 'utf8'),
 );
 
@@ -40,6 +40,30 @@ test.each([
     }
   }),
 );
+
+test('every vector of a partitioned model gives its ID', () =>
+  withModels(partitioned.sdl, async ({ run }) => {
+    for (const {
+      name,
+      model,
+      claims,
+      idempotencyKey: key,
+      alias,
+      input,
+      id,
+    } of partitioned.vectors) {
+      const as = claims ? { ...user(claims.sub), claims } : admin;
+      const text = creation(alias)
+        .replace(/first:.*/, '')
+        .replaceAll('Doc', model);
+      const { data, errors } = await run(text, {
+        as,
+        variables: { input: parseExact(input), key },
+      });
+      expect([name, errors ?? Object.values(data)]).toEqual([name, [{ id }]]);
+      expect(hasGeneratedForm(id)).toBe(true);
+    }
+  }));
 
 test.each([undefined, 'second'])('a wrong expectedId writes nothing (alias: %s)', (alias) =>
   withModels(sdl, async ({ run }) => {

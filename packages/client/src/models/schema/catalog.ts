@@ -20,6 +20,8 @@ export interface Field {
   readonly isCaseInsensitive?: true;
   /** The current name, if this one is from `@renamed`. */
   readonly aliasOf?: string;
+  /** The stored name, if it is not `name`. */
+  readonly storedAs?: string;
   /** Set if the gateway gives the field its value, by the directive of this name. */
   readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
 }
@@ -53,6 +55,8 @@ export interface Model {
     readonly fields: readonly Field[];
     readonly objects: Readonly<Record<string, readonly Field[]>>;
     readonly isGenerated?: true;
+    /** The stored name of the field whose hash starts each ID. */
+    readonly partitionBy?: string;
   };
   readonly settings?: {
     readonly defaultReadLevel?: string;

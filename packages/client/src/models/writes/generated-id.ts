@@ -1,4 +1,4 @@
-/** Computes a `@generated` ID as a gateway does. Both sides are tested against test/fixtures/generated-ids.json. */
+/** Computes a `@generated` ID and a partition's prefix as a gateway does. Both sides are tested against test/fixtures/generated-ids.json. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { isExactNumber } from '../../exact-json.ts';
@@ -11,6 +11,7 @@ import {
 } from '../schema/catalog.ts';
 import { isDecimalType } from '../schema/decimal.ts';
 import { coerce } from '../schema/values.ts';
+import { partitionPrefix } from './partition-prefix.ts';
 
 export interface Creation {
   /** The JSON text of `[iss, sub]` for a signed-in USER, and otherwise empty. */
@@ -29,10 +30,31 @@ export function generatedId(model: Model, creation: Creation): string {
   const { id: _id, ...fields } = membersOf(input);
   const text = recordText(model, model.shape.fields, fields);
   const hashed = JSON.stringify([user, keyspaceOf(model), idempotencyKey, alias, text]);
-  // `crypto.subtle` is asynchronous, and is missing on pages without TLS.
-  const digest = bytesToHex(sha256(utf8ToBytes(hashed)));
+  const prefix = prefixOf(model, input, user);
+  const digest = digestOf(hashed + prefix);
   const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
-  return `${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
+  return `${prefix}${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
+}
+
+/** `crypto.subtle` is asynchronous, and is missing on pages without TLS. */
+export function digestOf(text: string): string {
+  return bytesToHex(sha256(utf8ToBytes(text)));
+}
+
+/**
+ * Returns the start of a new record's ID. It is empty without `partitionBy`, and if neither the input nor `user` gives
+ * the field a value.
+ */
+export function prefixOf(model: Model, input: unknown, user: Creation['user']): string {
+  const { fields, partitionBy } = model.shape;
+  for (const { name, storedAs = name, type } of fields) {
+    const given = (storedAs === partitionBy ? membersOf(input)[name] : undefined) ?? null;
+    const value: unknown = JSON.parse(valueText(model, type, given));
+    if (typeof value === 'string') return partitionPrefix(value);
+  }
+  const field = fields.find(({ name, storedAs = name }) => storedAs === partitionBy);
+  const [, sub] = field?.setTo && user ? (JSON.parse(user) as unknown[]) : [];
+  return typeof sub === 'string' ? partitionPrefix(sub) : '';
 }
 
 function recordText(model: Model, fields: readonly Field[], input: unknown): string {

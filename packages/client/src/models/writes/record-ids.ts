@@ -4,8 +4,8 @@ import { parse, print, type FieldNode } from 'graphql';
 import { parseExact } from '../../exact-json.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import { argumentsOf } from '../documents/selections.ts';
-import { membersOf, type ModelCatalog, type Values } from '../schema/catalog.ts';
-import { generatedId } from './generated-id.ts';
+import { membersOf, type Model, type ModelCatalog, type Values } from '../schema/catalog.ts';
+import { digestOf, generatedId, prefixOf } from './generated-id.ts';
 import {
   Bindings,
   isBound,
@@ -29,27 +29,31 @@ export interface Fitted {
 
 /**
  * Makes each creation whose ID the client chose send it as its model requires: as `expectedId` with `@generated`, and
- * otherwise as `input.id`. A push can change that while the creation waits. Returns undefined if the request fits.
+ * otherwise as `input.id`, with the prefix of its partition. A push or a parent's new ID can change that while the
+ * creation waits. Returns undefined if the request fits.
  */
 export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fitted | undefined {
-  if (!update.edits.some(({ kind }) => kind === 'create')) return undefined;
   const { variables, edits } = update;
+  if (!edits.some(({ kind }) => kind === 'create')) return undefined;
   const query = parse(update.text, { noLocation: true });
   const transaction = transactionOf(query);
   const bindings = new Bindings(variables);
   const renamings: Renaming[] = [];
   for (const [index, { key, node, args }] of writtenFields({ query, variables }).entries()) {
     const edit = edits[index];
-    const model = edit && catalog.model(edit.model);
-    if (edit?.kind !== 'create' || !model || !isBound(node, 'input')) continue;
+    if (edit?.kind !== 'create' || !isBound(node, 'input')) continue;
+    const model = catalog.model(edit.model);
+    if (!model) continue;
     const isGenerated = model.shape.isGenerated === true;
-    if (isGenerated === isBound(node, 'expectedId')) continue;
     // The input may name a record that an earlier field creates, and the hash must cover that record's final ID.
     const { id: _id, ...input } = renamed(membersOf(args['input']), renamings);
+    const chosen = chosenId(model, edit.id, { input, user });
+    if (isGenerated === isBound(node, 'expectedId') && chosen === edit.id) continue;
     const type = `Create${model.name}Input!`;
     bindings.set(key, 'input', type, isGenerated ? input : { ...input, id: edit.id });
     if (!isGenerated) {
       bindings.remove(key, 'expectedId');
+      renamings.push({ model: model.name, from: edit.id, to: chosen });
       continue;
     }
     const idempotencyKey = String(argumentsOf(transaction ?? node, variables)['idempotencyKey']);
@@ -59,14 +63,36 @@ export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fit
   }
   if (bindings.isEmpty) return undefined;
   const text = print(bindings.applyTo(query));
-  return { request: { text, variables: bindings.variables }, renamings };
+  return {
+    request: { text, variables: bindings.variables },
+    renamings: renamings.filter(({ from, to }) => from !== to),
+  };
+}
+
+/** Returns the ID to send as `input.id`. A gateway may have corrected a prefix that comes from the user, so that stays. */
+function chosenId(
+  model: Model,
+  id: string,
+  { input, user }: { input: Values; user: string },
+): string {
+  if (model.shape.isGenerated) return id;
+  return withPrefix(id, prefixOf(model, input, isUuid(id) ? user : ''));
+}
+
+/** The result has other last digits. If it contained the ID, `renamed` would add the prefix again each time. */
+function withPrefix(id: string, prefix: string): string {
+  if (id.startsWith(prefix)) return id;
+  const rest = isUuid(id) ? id : id.replace(/^[\da-f]{8}-/, '');
+  return prefix + rest.slice(0, -12) + digestOf(id).slice(0, 12);
+}
+
+function isUuid(id: unknown): boolean {
+  return typeof id === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(id);
 }
 
 /** Returns the `draftIds` of a mutation's context. Throws unless they are UUIDs, which `renamed` can replace safely. */
 export function draftIdsOf({ draftIds = [] }: Values): readonly string[] {
-  const isUuid = (id: unknown): id is string =>
-    typeof id === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(id);
-  if (Array.isArray(draftIds) && draftIds.every(isUuid)) return draftIds;
+  if (Array.isArray(draftIds) && draftIds.every(isUuid)) return draftIds as string[];
   throw new TypeError(
     `"context.draftIds" must be a list of UUIDs, such as [crypto.randomUUID()]; got ${JSON.stringify(draftIds)}.`,
   );
@@ -74,12 +100,16 @@ export function draftIdsOf({ draftIds = [] }: Values): readonly string[] {
 
 /** A gateway's correction of an ID that the client computed. */
 export interface Correction extends Renaming {
-  /** The user as the gateway hashed it. */
-  readonly user: string;
+  /** The user as the gateway hashed it. Undefined if it has corrected only a prefix. */
+  readonly user?: string;
 }
 
 export function correctionOf(error: unknown, update: Update): Correction | undefined {
-  const { field, value, generatedId: to, user } = extensionsOf(error);
+  const { field, value, generatedId: to, user, key, prefix } = extensionsOf(error);
+  if (field === 'id' && typeof prefix === 'string') {
+    const edit = ownCreation(update, key, (node) => isBound(node, 'input'));
+    return edit && { model: edit.model, from: edit.id, to: withPrefix(edit.id, prefix) };
+  }
   if (field !== 'expectedId' || typeof to !== 'string' || typeof user !== 'string')
     return undefined;
   const edit = ownCreation(update, value, (node) => isBound(node, 'expectedId'));

@@ -42,7 +42,8 @@ type IdContext = Pick<RequestContext, 'clock' | 'random' | 'principal'>;
  */
 export function newRecordId(context: IdContext, creation: Creation): string {
   const { shape, idempotencyKey, expectedId } = creation;
-  const id = prefixOf(context, creation) + computeId(context, creation);
+  const prefix = prefixOf(context, creation);
+  const id = prefix + computeId(context, creation, prefix);
   if (expectedId === undefined || expectedId === id) return id;
   if (idempotencyKey === undefined)
     throw unexpectedIdError(expectedId, 'needs an idempotencyKey, from which the ID is computed.');
@@ -84,6 +85,7 @@ function prefixOf({ principal }: IdContext, { shape, value }: Creation): string 
 function computeId(
   { clock, random, principal }: IdContext,
   { shape, input, idempotencyKey, alias }: Creation,
+  prefix: string,
 ): string {
   if (idempotencyKey === undefined) {
     const time = Math.floor(clock.nowMs()).toString(16).padStart(12, '0');
@@ -92,7 +94,8 @@ function computeId(
   const time = timeDigitsOf(idempotencyKey);
   const creation = [userIdOf(principal), shape.name, idempotencyKey, alias];
   if (shape.isGenerated) {
-    const digest = hash('sha256', JSON.stringify([...creation, input]));
+    // A client that knows no prefixes replaces its ID with this one as text, again and again, so this must not contain it.
+    const digest = hash('sha256', JSON.stringify([...creation, input]) + prefix);
     return `${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
   }
   const digest = hash('sha256', JSON.stringify([principal.tenant, ...creation]));

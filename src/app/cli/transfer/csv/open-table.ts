@@ -4,7 +4,7 @@ import { FileError, prepend, type PeekedText } from '../decode.ts';
 import type { Notify } from '../notices.ts';
 import { TableChoice } from '../tables.ts';
 import { isModelTable } from '../typed/csv-rows.ts';
-import { findKeyColumns, type ModelOptions } from '../typed/model-table.ts';
+import { identifiesRows, type ModelOptions } from '../typed/model-table.ts';
 import { checkedForCopy, copyRecords, dumpRecords, isDump, looksLikeCopy } from './copy.ts';
 import { findDialect, findHeader } from './header.ts';
 import type { Syntax } from './origin.ts';
@@ -90,7 +90,7 @@ function isKey(
   model: ModelOptions | undefined,
 ): boolean {
   if (keyColumn === undefined)
-    return isNamed(name, 'key') || (!!model && !findKeyColumns([name], model).includes(-1));
+    return isNamed(name, 'key') || (!!model && identifiesRows(name, model));
   return [keyColumn, ...keyColumn.split(',')].some(
     (part) => isNamed(name, part) || (!!model && looseName(name) === (looseName(part) || part)),
   );

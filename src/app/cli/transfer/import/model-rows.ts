@@ -4,6 +4,7 @@ import { sameJson } from '../../../../base/json/equal.ts';
 import { memberTexts } from '../../../../base/json/source.ts';
 import { elementsOf, objectText } from '../../../../base/json/tree.ts';
 import type { RecordShape } from '../../../../data/models/model.ts';
+import { prefixOfRecord } from '../../../../data/models/partition.ts';
 import { checkRecord } from '../../../../data/models/validation/check-record.ts';
 import { fullMessageOf } from '../../../../data/models/validation/field-errors.ts';
 import {
@@ -12,7 +13,7 @@ import {
   completeRecord,
 } from '../../../../data/service/records/protected-write.ts';
 import { FileError } from '../decode.ts';
-import type { Row } from '../row.ts';
+import { withOptionAdvice, type Row } from '../row.ts';
 import { withoutStrayMembers } from '../typed/stray-members.ts';
 import type { Destination } from './destination.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
@@ -43,7 +44,11 @@ function normalize({ fields }: RecordShape, json: string): string {
 export function findMisfit(shape: RecordShape, row: Row, json: string): FileError | undefined {
   try {
     checkRecord(shape, completeRecord(shape, json, { before: undefined, sub: 'any', nowMs: 0 }));
-    return undefined;
+    const prefix = prefixOfRecord(shape, json);
+    if (row.key.startsWith(prefix)) return undefined;
+    const problem = `the ID must start with "${prefix}", the prefix of the record's partition. Use that prefix, or leave the ID out`;
+    const advice = 'To generate all IDs of a table, pass --ignore id';
+    return new FileError(row.line, withOptionAdvice(problem, advice), 'id');
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return toFileError(row, error);

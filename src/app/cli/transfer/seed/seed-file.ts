@@ -1,5 +1,6 @@
 /** Parses the file of `quorate dev --seed`: one JSON object with a list of records for each model. */
 import { memberTexts, rootSource } from '../../../../base/json/source.ts';
+import type { RecordShape } from '../../../../data/models/model.ts';
 import { checkInputFile } from '../../file-paths.ts';
 import { list, object, ShapeError, type Shape } from '../../transactions/json-shape.ts';
 import { findSyntaxProblem, locate } from '../../transactions/json-syntax.ts';
@@ -7,7 +8,7 @@ import { readText } from '../../yaml-file.ts';
 import { oneLine } from '../json/one-line.ts';
 
 export interface SeedRecord {
-  /** The JSON text of the `id` member. */
+  /** The JSON text of the `id` member, or empty if the ID is generated. */
   readonly id: string;
   /** The whole record, on one line. */
   readonly json: string;
@@ -15,14 +16,15 @@ export interface SeedRecord {
   readonly offset: number;
 }
 
-const record: Shape = (source): SeedRecord => {
+function readRecord(source: Parameters<Shape>[0], needsId: boolean): SeedRecord {
   const { text, start, end } = source;
   const json = oneLine(text.slice(start, end));
   const id = memberTexts(json).get('id') ?? '';
-  if (!/^["\d]/.test(id))
+  const isGenerated = !needsId && id === '' && json.startsWith('{');
+  if (!isGenerated && !/^["\d]/.test(id))
     throw new ShapeError(source, 'must be an object with an "id", such as {"id": "ada"}.');
   return { id, json, offset: start };
-};
+}
 
 export class SeedFile {
   readonly #path: string;
@@ -37,9 +39,15 @@ export class SeedFile {
     if (problem) throw new Error(this.describe(problem));
   }
 
-  /** Returns the records under each of the given names. Throws if the file has any other member. */
-  recordsOf(models: readonly string[]): Partial<Record<string, readonly SeedRecord[]>> {
-    const parse = object({}, Object.fromEntries(models.map((name) => [name, list(record)])));
+  /** Returns the records under the name of each model. Throws if the file has any other member. */
+  recordsOf(
+    models: ReadonlyMap<string, RecordShape>,
+  ): Partial<Record<string, readonly SeedRecord[]>> {
+    const lists = [...models].map(
+      ([name, { partitionBy }]) =>
+        [name, list((source) => readRecord(source, partitionBy === undefined))] as const,
+    );
+    const parse = object({}, Object.fromEntries(lists));
     try {
       const source = { ...rootSource(this.#text).span, text: this.#text, path: '' };
       return parse(source) as Record<string, SeedRecord[]>;

@@ -44,7 +44,8 @@ export class SeedTable {
     const spool = new Spool();
     try {
       const text = Buffer.from(records.map(({ json }) => json).join('\n'));
-      const read = createRowReader({ format: 'json', key: 'id' });
+      const needsIds = destination.shape?.partitionBy === undefined;
+      const read = createRowReader({ format: 'json', ...(needsIds && { key: 'id' }) });
       const rows: Row[] = [];
       for await (const row of read(Readable.from([text]), this.#notify, destination.shape))
         rows.push(row);
@@ -95,8 +96,11 @@ export class SeedTable {
     return unwritten;
   }
 
-  readonly #notify: Notify = (_kind, line, markedProblem) =>
-    this.#options.ctx.printErr(`${this.#describe({ line, markedProblem })}\n`);
+  readonly #notify: Notify = (kind, line, markedProblem) => {
+    // A seed is imported once, so generated IDs need no warning.
+    if (kind !== 'generated IDs')
+      this.#options.ctx.printErr(`${this.#describe({ line, markedProblem })}\n`);
+  };
 
   /** Returns the messages of an error that records have caused, and rethrows any other error. */
   #explain(error: unknown): readonly string[] {
@@ -113,7 +117,7 @@ export class SeedTable {
     // `quorate dev` lacks the options of `quorate import`, and a seed has fields instead of columns.
     const withoutOptions = replaceMarked(markedProblem, 'option', () => '');
     const text = textOf(replaceMarked(withoutOptions, 'name', () => 'field'));
-    return file.describe({ offset, message: `${model} ${id}: ${text}` });
+    return file.describe({ offset, message: `${model}${id && ` ${id}`}: ${text}` });
   }
 }
 

@@ -61,7 +61,8 @@ async function openTables(
   const read = createReader({ url }, ctx);
   const models = await retryTransient(ctx.clock, () => fetchModels(client));
   const nameOf = ({ declaredAs, shape }: ListedModel): string => declaredAs ?? shape.name;
-  const byName = new Map(Object.entries(file.recordsOf(models.map(nameOf))));
+  const shapes = new Map(models.map((model) => [nameOf(model), model.shape]));
+  const byName = new Map(Object.entries(file.recordsOf(shapes)));
   const tables: SeedTable[] = [];
   let total = 0;
   for (const keyspace of parentsFirst(models)) {

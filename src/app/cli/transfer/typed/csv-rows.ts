@@ -12,12 +12,8 @@ export function isModelTable(names: readonly string[], options: ModelOptions): b
   return (
     options.keyColumn !== undefined ||
     indexOfColumn(names, 'value') < 0 ||
-    idColumn(names, options) >= 0
+    !findKeyColumns(names, options).includes(-1)
   );
-}
-
-function idColumn(names: readonly string[], options: ModelOptions): number {
-  return findKeyColumns(names, options)[0] ?? -1;
 }
 
 /** Returns a converter for the records below a header. Throws if the header does not fit the model. */

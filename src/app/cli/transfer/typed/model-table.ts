@@ -20,6 +20,7 @@ import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt, shellQuote, withOptionAdvice, type FieldPath, type Row } from '../row.ts';
 import { matchPaths, printPath } from './field-names.ts';
+import type { NextId } from './row-ids.ts';
 import { ValueReader, idOfNumber, isText, type ValueFormat } from './values.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
 import { currentName } from '../../../../data/models/current-names.ts';
@@ -32,6 +33,7 @@ export interface ModelOptions extends ColumnOptions, ValueFormat {
   readonly textColumns: readonly string[];
   readonly dateColumns: ReadonlyMap<string, DateOrder>;
   readonly notify: Notify;
+  readonly nextId: NextId;
 }
 
 /** One value of a row. A literal cell was quoted, so it is never null in a text field. Undefined is null. */
@@ -61,7 +63,7 @@ type Members = Map<Field, string | Members>;
 const idType: FieldType = { kind: 'scalar', name: 'ID' };
 const timeType: FieldType = { kind: 'scalar', name: 'DateTime' };
 
-/** Returns the indexes of the columns that hold a model's key, with -1 for each that is missing. */
+/** Returns the indexes of the columns that hold a model's key, with -1 for each that is missing, or none if it is generated. */
 export function findKeyColumns(names: readonly string[], options: ModelOptions): readonly number[] {
   const { keyColumn, shape } = options;
   if (keyColumn !== undefined)
@@ -71,7 +73,24 @@ export function findKeyColumns(names: readonly string[], options: ModelOptions):
   const targets = targetNames(names, options).map((name) => name ?? '');
   const ownId = `${shape.name}Id`;
   const candidates = matchPaths(shape, ownId).length > 0 ? ['id'] : ['id', ownId];
-  return [candidates.map((name) => findColumn(targets, name)).find((index) => index >= 0) ?? -1];
+  const found = candidates.map((name) => findColumn(targets, name)).find((index) => index >= 0);
+  if (found !== undefined) return [found];
+  return shape.partitionBy === undefined || hasExportedKey(targets, shape) ? [-1] : [];
+}
+
+/** Returns whether a column named `key` holds the ID, as in an export, and not a field. */
+function hasExportedKey(names: readonly string[], shape: RecordShape): boolean {
+  const has = (name: string): boolean => indexOfColumn(names, name) >= 0;
+  return has('key') && (has('value') || has('siblings') || matchPaths(shape, 'key').length === 0);
+}
+
+/** Returns whether a column shows that its row is the header: it holds the ID, or the field from which IDs are generated. */
+export function identifiesRows(name: string, options: ModelOptions): boolean {
+  const { shape } = options;
+  const [index] = findKeyColumns([name], options);
+  if (index !== undefined) return index >= 0;
+  const [target = ''] = targetNames([name], options);
+  return matchPaths(shape, target).some(([field]) => field?.name === shape.partitionBy);
 }
 
 function findColumn(names: readonly string[], name: string): number {
@@ -106,7 +125,7 @@ export class ModelTable {
     this.#namedFields = this.#columns.map(({ path }) => path);
   }
 
-  /** Returns a row, which has `problems` if values do not fit. Without `givenKey`, the key columns supply the key. */
+  /** Returns a row, which has `problems` if values do not fit. Without `givenKey`, the key columns supply the key, if there are any. */
   toRow(inputs: readonly Input[], line: number, givenKey?: string): Row {
     this.#line = line;
     const problems: FileError[] = [];
@@ -138,6 +157,10 @@ export class ModelTable {
     const row = { line, key, expiresAt: undefined, namedFields: this.#namedFields };
     if (problems.length > 0) return { ...row, versions: [], problems };
     const json = this.#toJson(record, this.#options.shape.fields) ?? '{}';
+    if (givenKey === undefined && parts.length === 0) {
+      const cells = inputs.map((input, index) => [this.#names[index], plainText(input)]);
+      row.key = this.#options.nextId({ line, cells, json });
+    }
     return { ...row, versions: [json], ...expiry };
   }
 
