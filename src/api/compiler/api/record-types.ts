@@ -42,6 +42,9 @@ export function printRecordTypes(
   const idNote = model.shape.isGenerated
     ? ' A USER must leave it out. Other roles may give it.'
     : '';
+  const prefixNote = model.shape.partitionBy
+    ? ' It starts with a hash of the partition field.'
+    : '';
   const updateInput = printType(
     `input ${types.updateInput}`,
     'The fields to change. A field that is left out keeps its value, and null clears an optional field.',
@@ -58,7 +61,11 @@ export function printRecordTypes(
       membersOf(stored, outputField),
     ),
     printType(`input ${types.createInput}`, `The fields of a new ${name} record.`, [
-      member('id', 'ID', `The ID of the new record. Default: a generated ID.${idNote}`),
+      member(
+        'id',
+        'ID',
+        `The ID of the new record. Default: a generated ID.${prefixNote}${idNote}`,
+      ),
       ...membersOf(stored, inputField),
     ]),
     ...(changeable.length > 0 ? [updateInput] : []),

@@ -55,6 +55,14 @@ test.each([
   }),
 );
 
+test('a removed model comes back with partitionBy once its keyspace is dropped', () =>
+  withGateways(async ({ here }) => {
+    for (const sdl of [byA, other]) await here.push(sdl, { force: true });
+    await here.run('mutation { dropKeyspace(name: "Post") }');
+    await here.push(comesBack);
+    expect((await here.keyspace('Post')).splitKeys).toHaveLength(255);
+  }));
+
 test('a removed model comes back empty with partitionBy, or with its data and without it', () =>
   withGateways(async ({ here }) => {
     const [id, record] = [`${partitionPrefix('x')}1`, { a: 'x', b: 'y' }];

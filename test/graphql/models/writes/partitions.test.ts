@@ -1,4 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { fieldErrors, keyInput } from '../../../../console/src/grid/edit/field-errors.ts';
+import { recordMutation } from '../../../../console/src/grid/edit/record-mutation.ts';
 import { createQuorateContext } from '../../../../src/api/graphql/extensions/context.ts';
 import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { partitionPrefix } from '../../../../src/data/models/partition.ts';
@@ -147,3 +149,27 @@ test('a value that repeats the field belongs to the partition in which an index 
       expect(data.postsByOwner.nodes).toEqual([{ owner: 'ada' }]);
     },
   ));
+
+test('the console adds and edits a record, and shows the right prefix at the ID', () =>
+  withModels(sdlOf({ settings: '', owner: '@immutable', id: '' }), async (context) => {
+    const [model] = context.compiled.models;
+    const save = (key, changes, base?) => {
+      const { document, variables } = recordMutation(model, false, {
+        key,
+        base,
+        changes: new Map([changes]),
+      });
+      const inputJson = JSON.parse(variables.inputJson);
+      return context.run(String(document), { variables: { ...variables, inputJson } });
+    };
+    const { id } = (await save('', ['/owner', '"ada"'])).data.record;
+    const { data } = await context.run(
+      `{ get(keyspace: "Post", key: "${id}") { entry { current { context } } } }`,
+    );
+    const base = { ...data.get.entry.current, exists: true, siblings: [] };
+    expect((await save(id, ['/title', '"a"'], base)).errors).toBeUndefined();
+    const [{ message, extensions }] = (await save('1', ['/owner', '"ada"'])).errors;
+    const shown = fieldErrors({ code: extensions.code, message, details: extensions }, { model });
+    expect(shown.get(keyInput)).toContain(ofAda);
+    expect(await checkedIds(context)).toEqual([id]);
+  }));
