@@ -1,3 +1,4 @@
+import { partitionPrefix } from '../../src/data/models/partition.ts';
 import { leadingRelations } from '../../src/data/queries/joins.ts';
 import { adviseIndex, indexConditionsOf, planQuery } from '../../src/data/queries/plan.ts';
 import { compile } from '../graphql/models/support.ts';
@@ -13,6 +14,12 @@ const { models: all } = compile(`
     @index(name: "byTitle", fields: ["title"]) {
     id: ID!  slug: String @unique  title: String!  rank: Int  size: Int  tags: [String!]
     boardId: ID!  board: Board @belongsTo(field: "boardId")
+  }
+  type Post @model(partitionBy: "roomId")
+    @index(name: "byRoom", fields: ["roomId", "rank"])
+    @index(name: "byTitle", fields: ["title"])
+    @index(name: "bySize", fields: ["size", "rank"]) {
+    id: ID!  roomId: ID! @immutable  slug: String @unique  title: String  rank: Int  size: Int
   }`);
 const models = new Map(all.map((model) => [model.name, model]));
 const Task = models.get('Task');
@@ -60,6 +67,25 @@ test.each([
   ['byBoard(b 1) byBoard(b 2)', and(eq('boardId', 'b'), or(eq('rank', 1), eq('rank', 2))), ''],
 ])('plans %j (case %#)', (expected, filter, order) => {
   expect(describePlan(planQuery(Task, { filter, order: orderOf(order) }))).toBe(expected);
+});
+
+// A and B stand for the prefixes of the rooms a and b.
+test.each([
+  ['range(from A- to A.)?', eq('roomId', 'a'), {}],
+  ['range(from A- to A.)? range(from B- to B.)?', eq('roomId', 'a', 'b'), {}],
+  ['byRoom(a)', eq('roomId', 'a'), { order: 'ignored' }],
+  [
+    'byTitle(t keyPrefix A-)? byTitle(t keyPrefix B-)?',
+    and(eq('roomId', 'a', 'b'), eq('title', 't')),
+    {},
+  ],
+  ['bySlug(s keyPrefix A-)?', and(eq('roomId', 'a'), eq('slug', 's')), {}],
+  ['range(from A- to A.)?', and(eq('roomId', 'a'), eq('size', 1)), {}],
+  ['range()?', not(eq('roomId', 'a')), {}],
+])('plans %j within partitions (case %#)', (expected, filter, options) => {
+  const digits = (name) => partitionPrefix(name.toLowerCase()).slice(0, -1);
+  const plan = planQuery(models.get('Post'), { filter, order: [] }, options);
+  expect(describePlan(plan)).toBe(expected.replaceAll(/\b[AB]\b/g, digits));
 });
 
 test.each([

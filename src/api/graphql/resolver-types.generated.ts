@@ -752,6 +752,7 @@ export type MutationFindArgs = {
   first?: InputMaybe<Scalars['Int']['input']>;
   from?: InputMaybe<Scalars['JSON']['input']>;
   index: Scalars['String']['input'];
+  keyPrefix?: InputMaybe<Scalars['String']['input']>;
   keyspace: Scalars['String']['input'];
   last?: InputMaybe<Scalars['Int']['input']>;
   maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;
@@ -1095,6 +1096,7 @@ export type QueryFindArgs = {
   first?: InputMaybe<Scalars['Int']['input']>;
   from?: InputMaybe<Scalars['JSON']['input']>;
   index: Scalars['String']['input'];
+  keyPrefix?: InputMaybe<Scalars['String']['input']>;
   keyspace: Scalars['String']['input'];
   last?: InputMaybe<Scalars['Int']['input']>;
   maxStalenessMs?: InputMaybe<Scalars['Int']['input']>;

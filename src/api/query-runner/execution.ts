@@ -39,6 +39,8 @@ export interface PlanReport {
   /** True if the query may have to read the whole model. A page that needs no filter or sort does not. */
   readonly isFullScan: boolean;
   examined: number;
+  /** The IDs of the replicas that the query asked. */
+  readonly replicas: Set<string>;
   /** The `@index` directive that would help. */
   readonly advice?: string | undefined;
 }
@@ -245,7 +247,13 @@ export class Execution {
     const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
     const meter = meterOf(hold);
     const requests = steps.map(({ scan, size }) => scan.nextRead(size));
-    const batches = await reads.read(requests, { model, isRelated, omitValues, meter });
+    const batches = await reads.read(requests, {
+      model,
+      isRelated,
+      omitValues,
+      meter,
+      asked: report.replicas,
+    });
     if (isStop(batches)) return batches;
     const results: StepResult[] = [];
     for (const [at, step] of steps.entries()) {
@@ -397,7 +405,14 @@ export class Execution {
     const known = this.#reports.get(id);
     if (known) return known;
     const advice = isCovered ? undefined : adviseIndex(model, query, order);
-    const report = { model: model.name, index, isFullScan, examined: 0, ...(advice && { advice }) };
+    const report = {
+      model: model.name,
+      index,
+      isFullScan,
+      examined: 0,
+      replicas: new Set<string>(),
+      ...(advice && { advice }),
+    };
     this.#reports.set(id, report);
     this.#deps.report(report);
     return report;

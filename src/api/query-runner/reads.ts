@@ -3,6 +3,8 @@ import { StoreError } from '../../base/errors.ts';
 import type { Model } from '../../data/models/model.ts';
 import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
+import { forEachWithRoom } from '../../base/runtime/limiter.ts';
+import { isOverloaded, minConcurrentPages } from '../../data/service/read/find.ts';
 import type { IndexQuery, PageArguments } from '../../data/service/indexes/index-api.ts';
 import { withTimeLeft } from '../../data/service/call.ts';
 import type { KeyReadFlags, ScanFlags } from '../../data/service/request-flags.ts';
@@ -22,6 +24,7 @@ import type {
   ConsistencyOptions,
   Entry,
   Page,
+  RangeResult,
   ResponseSizeMeter,
   Store,
   StoreResult,
@@ -66,6 +69,8 @@ export interface ReadContext {
   readonly omitValues: boolean;
   /** Counts the bytes that these reads hold. See `meterOf`. */
   readonly meter?: ResponseSizeMeter;
+  /** Collects the IDs of the replicas that these reads ask. */
+  readonly asked?: Set<string>;
 }
 
 /** A callback can end a store call only by throwing. This carries its reason through the store, back to `read`. */
@@ -94,7 +99,7 @@ const bareKeyWeight = 1 / 4;
 const sliceMs = 10;
 const emptyBatch: Batch = { edges: [], hasNextPage: false, hasPreviousPage: false };
 
-/** The store calls of one field. They run in turn, each with the session of the last, and share a deadline and receipt. */
+/** The store calls of one field. Each round has the session of the last, and all share a deadline and receipt. */
 export class QueryReads {
   readonly #deps: ReadDeps;
   readonly #budget: ScanBudget;
@@ -144,8 +149,8 @@ export class QueryReads {
         const found = read.keys.flatMap((key) => entries?.get(key) ?? []);
         batches.set(read, { ...emptyBatch, edges: found.map((entry) => ({ entry, cursor: '' })) });
       }
-      for (const read of reads)
-        if (read.kind === 'range') batches.set(read, await this.#range(read.args, context));
+      const ranges = reads.filter((read) => read.kind === 'range');
+      if (ranges.length > 0) await this.#readRanges(ranges, context, batches);
     } catch (error) {
       if (error instanceof Interruption) return error.reason;
       throw error;
@@ -184,10 +189,15 @@ export class QueryReads {
     const shared = { keyspace, index, ...this.#scanFlagsFor(context) };
     try {
       if (queries.length === 1)
-        return [this.#record(await store.scan(call, { kind: 'find', ...shared, ...queries[0] }))];
+        return [
+          this.#record(await store.scan(call, { kind: 'find', ...shared, ...queries[0] }), context),
+        ];
       const result = await store.scan(call, { kind: 'findEach', ...shared, queries });
       this.#latest = result;
-      this.#addReceipts(result.pages.map(({ receipt }) => receipt));
+      this.#addReceipts(
+        result.pages.map(({ receipt }) => receipt),
+        context,
+      );
       return result.pages;
     } catch (error) {
       if (context.isRelated && isDenial(error)) return [];
@@ -196,15 +206,47 @@ export class QueryReads {
     }
   }
 
-  async #range(args: KeyBounds & PageArguments, context: ReadContext): Promise<Batch> {
+  /** Reads ranges concurrently, because a query has one for each of its partitions. */
+  async #readRanges(
+    reads: readonly Extract<Read, { kind: 'range' }>[],
+    context: ReadContext,
+    batches: Map<Read, Batch | undefined>,
+  ): Promise<void> {
+    const { store, caller } = this.#deps;
+    const results: StoreResult[] = [];
+    const run = async (read: (typeof reads)[number]): Promise<void> => {
+      const result = await this.#range(read.args, context);
+      batches.set(read, result);
+      if (result) results.push(result);
+    };
+    await forEachWithRoom(reads, Math.min(reads.length, minConcurrentPages), run, isOverloaded);
+    const [first, second] = results;
+    if (!first) {
+      // If the rules deny the whole model, a partition must fail as it would through an index.
+      if (context.model.shape.partitionBy !== undefined) await this.#range({ first: 0 }, context);
+      return;
+    }
+    const sessions = second && results.map(({ session }) => session);
+    this.#latest = sessions ? { session: await joinTokens(store, caller, sessions) } : first;
+    this.#addReceipts(
+      results.map(({ receipt }) => receipt),
+      context,
+    );
+  }
+
+  /** Returns undefined if the rules deny the range. */
+  async #range(
+    args: KeyBounds & PageArguments,
+    context: ReadContext,
+  ): Promise<RangeResult | undefined> {
     const { store } = this.#deps;
     const request = { keyspace: context.model.name, ...args, ...this.#scanFlagsFor(context) };
     try {
-      return this.#record(await store.scan(this.#callFor(context), { kind: 'range', ...request }));
+      return await store.scan(this.#callFor(context), { kind: 'range', ...request });
     } catch (error) {
       // The rules may deny the bounds that the plan chose, and still allow other keys.
       const isPart = (args.from ?? args.to) !== undefined;
-      if (isDenial(error) && (context.isRelated || isPart)) return emptyBatch;
+      if (isDenial(error) && (context.isRelated || isPart)) return undefined;
       throw error;
     }
   }
@@ -230,7 +272,7 @@ export class QueryReads {
     const request = { keyspace: model.name, keys, omitValues, isUnlisted: true, prefersUnlisted };
     const call = this.#callFor(context);
     try {
-      return this.#record(await store.read(call, { kind: 'getMany', ...request })).entries;
+      return this.#record(await store.read(call, { kind: 'getMany', ...request }), context).entries;
     } catch (error) {
       if (!isDenial(error)) throw error;
     }
@@ -242,7 +284,10 @@ export class QueryReads {
     if (results.length === 0) return [];
     const sessions = results.map(({ session }) => session);
     this.#latest = { session: await joinTokens(store, caller, sessions) };
-    this.#addReceipts(results.map(({ receipt }) => receipt));
+    this.#addReceipts(
+      results.map(({ receipt }) => receipt),
+      context,
+    );
     return results.map(({ entry }) => entry);
   }
 
@@ -270,14 +315,16 @@ export class QueryReads {
     if (!this.#budget.pass(rows)) throw new Interruption(outOfRecords);
   };
 
-  #record<Result extends StoreResult>(result: Result): Result {
+  #record<Result extends StoreResult>(result: Result, context: ReadContext): Result {
     this.#latest = result;
-    this.#addReceipts([result.receipt]);
+    this.#addReceipts([result.receipt], context);
     return result;
   }
 
   /** The result has the weakest level of its reads, which can differ if each model is read at its default. */
-  #addReceipts(more: readonly ClientReceipt[]): void {
+  #addReceipts(more: readonly ClientReceipt[], { asked }: ReadContext): void {
+    for (const { replicas } of more)
+      for (const { replica, status } of replicas) if (status !== 'NOT_ASKED') asked?.add(replica);
     const all = this.#receipt ? [this.#receipt, ...more] : more;
     const strength = ({ level }: ClientReceipt): number => (level ? levels[level].strength : 0);
     const weakest = all.reduce((a, b) => (strength(b) < strength(a) ? b : a));

@@ -42,3 +42,9 @@ export function checkPartition(
     prefix,
   });
 }
+
+/** Returns the prefix of an index query's records, if `equal` fixes the partition field, whose place in the index is `at`. */
+export function prefixOfEqual(at: number, equal: readonly string[] = []): string | undefined {
+  const value: unknown = JSON.parse(equal[at] ?? 'null');
+  return typeof value === 'string' ? partitionPrefix(value) : undefined;
+}

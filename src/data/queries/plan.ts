@@ -2,7 +2,8 @@ import { indexLimits } from '../../replication/indexing/definition.ts';
 import type { Conditions } from '../../replication/indexing/selection.ts';
 import { namedTypeOf } from '../models/field-types.ts';
 import type { Field, Model, ModelIndex } from '../models/model.ts';
-import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
+import { partitionPrefix } from '../models/partition.ts';
+import { prefixBounds, type KeyBounds } from '../../replication/placement/key-bounds.ts';
 import { compareKeys } from '../../replication/placement/key-order.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import { comparable } from './collation.ts';
@@ -10,6 +11,7 @@ import {
   choiceOf,
   conjunctsOf,
   idColumn,
+  intersect,
   isKey,
   isOn,
   keyRangeOf,
@@ -19,10 +21,13 @@ import {
 import type { Filter, Order, Query, Scalar } from './query.ts';
 import { sortFieldsOf, type SortKey } from './sort-order.ts';
 
+/** The store derives `keyPrefix` by itself if `equal` fixes the partition field. */
+type IndexRange = Conditions & { readonly keyPrefix?: string };
+
 export type Source =
   | { readonly kind: 'keys'; readonly keys: readonly string[] }
   | { readonly kind: 'range'; readonly bounds: KeyBounds }
-  | { readonly kind: 'index'; readonly index: string; readonly conditions: Conditions };
+  | { readonly kind: 'index'; readonly index: string; readonly conditions: IndexRange };
 
 /** One read of the store, in pages. */
 export interface Scan {
@@ -49,7 +54,8 @@ export interface Plan {
 }
 
 export const orderings = { none: 0, partial: 1, complete: 2 } as const;
-const narrowings = { unique: 100, keys: 200, nothing: 300 } as const;
+/** `foreign` ranks an index range that also lists other partitions below the one partition that the query needs. */
+const narrowings = { foreign: 0.75, unique: 100, keys: 200, nothing: 300 } as const;
 /** The ranges that `in` and `or` can expand to. */
 const maxScans = 1_000;
 
@@ -67,7 +73,7 @@ interface Planning {
   readonly isOrderRequired: boolean;
 }
 
-/** Chooses the narrowest plan. Among equals it prefers the better order, then fewer scans, then stable ones. */
+/** Chooses the narrowest plan. Among equals it prefers the better order, then fewer scans, then exact or stable ones. */
 export function planQuery(
   model: Model,
   { filter, order }: Pick<Query, 'filter' | 'order'>,
@@ -97,11 +103,13 @@ function bestPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
 function isBetter(a: Plan, b: Plan, { isOrderRequired }: Planning): boolean {
   const isComplete = ({ ordering }: Plan): number => Number(ordering === orderings.complete);
   const isStable = ({ scans }: Plan): number => Number(scans.every((scan) => scan.isStable));
+  const isExact = ({ scans }: Plan): number => Number(scans.every((scan) => scan.isExact));
   const lead =
     (isOrderRequired ? isComplete(a) - isComplete(b) : 0) ||
     a.narrowing - b.narrowing ||
     a.ordering - b.ordering ||
     b.scans.length - a.scans.length ||
+    isExact(a) - isExact(b) ||
     isStable(a) - isStable(b);
   return lead > 0;
 }
@@ -125,9 +133,27 @@ function keyPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
     return toPlan(planning, scans, narrowings.keys);
   }
   const { bounds, used } = keyRangeOf(conjuncts);
+  const partitions = partitionsOf(planning.model, conjuncts);
+  // Two values can have the same prefix, so the range of a partition is never exact.
   const isExact = used.length === conjuncts.length;
-  const scans: Scan[] = bounds ? [{ ...shared, source: { kind: 'range', bounds }, isExact }] : [];
-  return toPlan(planning, scans, used.length > 0 ? 0.5 : 0);
+  const ranges = partitions?.map((prefix) => bounds && intersect(bounds, prefixBounds(prefix)));
+  const scans = (ranges ?? [bounds]).flatMap((one): Scan[] =>
+    one ? [{ ...shared, source: { kind: 'range', bounds: one }, isExact }] : [],
+  );
+  return toPlan(planning, scans, (partitions ? 1 : 0) + (used.length > 0 ? 0.5 : 0));
+}
+
+/** Returns the ID prefixes of all matches, if the conditions fix the model's partition field. */
+export function partitionsOf(
+  model: Model,
+  conjuncts: readonly Filter[],
+): readonly string[] | undefined {
+  const { partitionBy } = model.shape;
+  const field = partitionBy === undefined ? undefined : fieldsByName(model).get(partitionBy);
+  const values = field && choiceOf(field, conjuncts)?.values;
+  if (!values || values.length > maxScans) return undefined;
+  if (!values.every((value) => typeof value === 'string')) return undefined;
+  return [...new Set(values.map(partitionPrefix))];
 }
 
 const fieldsByName = memoize(
@@ -165,7 +191,39 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
   });
   const isUnique =
     index.isUnique && rest.length === 0 && !prefixes.some((one) => one.includes(null));
-  return toPlan(planning, scans, isUnique ? narrowings.unique : fixed + (range ? 0.5 : 0));
+  const plan = toPlan(planning, scans, isUnique ? narrowings.unique : fixed + (range ? 0.5 : 0));
+  const { model } = planning;
+  const fixesPartition = fields
+    .slice(0, fixed)
+    .some(({ name }) => name === model.shape.partitionBy);
+  const partitions = fixesPartition ? undefined : partitionsOf(model, conjuncts);
+  return partitions
+    ? withinPartitions(planning, plan, { partitions, isInKeyOrder: rest.length === 0 })
+    : plan;
+}
+
+/**
+ * Limits the scans of an index to some partitions. If they fix all its fields, the entries of each partition lie together.
+ * Otherwise a scan passes those of others, which pays only for a single partition.
+ */
+function withinPartitions(
+  planning: Planning,
+  plan: Plan,
+  { partitions, isInKeyOrder }: { partitions: readonly string[]; isInKeyOrder: boolean },
+): Plan {
+  const isUnique = plan.narrowing === narrowings.unique;
+  const mayExpand = isInKeyOrder && !isUnique && plan.scans.length * partitions.length <= maxScans;
+  if (partitions.length > 1 && !mayExpand) return plan;
+  const scans = plan.scans.flatMap(({ source, ...scan }) =>
+    partitions.map((keyPrefix): Scan => {
+      if (source.kind !== 'index') return { ...scan, source };
+      return { ...scan, source: { ...source, conditions: { ...source.conditions, keyPrefix } } };
+    }),
+  );
+  const narrowing = isInKeyOrder
+    ? plan.narrowing + 1
+    : Math.min(plan.narrowing, narrowings.foreign);
+  return toPlan(planning, scans, narrowing);
 }
 
 /** Returns the combinations of values that the conditions allow in the leading fields, and how many fields they fix. */
@@ -231,9 +289,10 @@ export function indexConditionsOf(
 ): { index: string; conditions: Conditions } | undefined {
   const planning = { model, indexes: [], sortFields: [], isOrderRequired: false };
   const single = conjunctsOf(filter).filter((one) => one.kind !== 'in' || one.values.length === 1);
+  const minNarrowing = partitionsOf(model, single) ? narrowings.foreign : 0;
   const [best] = model.indexes
     .map((index) => indexPlan(planning, index, single))
-    .filter(({ scans, narrowing }) => scans.length === 1 && narrowing > 0)
+    .filter(({ scans, narrowing }) => scans.length === 1 && narrowing > minNarrowing)
     .sort((a, b) => b.narrowing - a.narrowing);
   const source = best?.scans[0]?.source;
   if (source?.kind !== 'index') return undefined;

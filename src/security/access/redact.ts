@@ -26,7 +26,7 @@ export function withoutRepairCounts(receipt: ClientReceipt): ClientReceipt {
   return { ...receipt, stale: 0, repaired: 0 };
 }
 
-/** For a filtered index read or transaction. The time and the number of responses would depend on hidden keys. */
+/** For a filtered scan or transaction. The time and the number of responses would depend on hidden keys. */
 export function withoutReplicaActivity(receipt: ClientReceipt): ClientReceipt {
   return { ...withoutRepairCounts(receipt), answered: receipt.required, elapsedMs: 0 };
 }

@@ -120,6 +120,7 @@ describe('find', () => {
     ['--equal "bob" --equal 9007199254740993', 'odd'],
     ['--equal "bob" --to 9007199254740993 --level all', 'even'],
     ['--prefix b', 'even odd'],
+    ['--equal "ada" --key-prefix n', 'negative number'],
   ])('%s lists %s', async (conditions, keys) => {
     expect(await keysOf(`find tasks byWho ${conditions}`)).toBe(keys);
   });

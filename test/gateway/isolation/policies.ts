@@ -84,6 +84,7 @@ export function samplesFor(keyspace: string, found: Record<string, string>): Sam
     before: [found.cursor],
     index: ['byOwner', 'byText'],
     equal: [['mia'], ['bob'], [null]],
+    keyPrefix: ['docs/', 'docs/bob/', 'docs/mia/'],
     fromValue: ['m'],
     toValue: ['n'],
     ...Object.fromEntries(

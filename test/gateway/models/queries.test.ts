@@ -41,8 +41,19 @@ test('an ADMIN who asks for the plan sees the index and the examined records', a
     return plan ?? planError;
   };
   const indexed = count('{ owner: { eq: "ada" } }');
-  const plan = [{ model: 'Task', index: 'byOwner', isFullScan: false, examined: 2, advice: null }];
+  const plan = [
+    {
+      model: 'Task',
+      index: 'byOwner',
+      isFullScan: false,
+      examined: 2,
+      replicas: expect.any(Number),
+      advice: null,
+    },
+  ];
   expect(await planOf('a', indexed)).toEqual(plan);
+  const [{ replicas }] = await planOf('a', indexed);
+  expect([2, 3]).toContain(replicas);
   expect(await planOf('a', count('{ title: { eq: "x" } }'))).toMatchObject([
     { index: null, isFullScan: true, examined: 3, advice: expect.stringContaining('@index') },
   ]);

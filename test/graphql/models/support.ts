@@ -36,9 +36,13 @@ export function compile(sdl, base = baseSchema) {
 
 /**
  * Runs the body against the models of `sdl`, on a simulated cluster with the real store, feed and access rules. With
- * `validatesWrites: false`, `put` can store records that do not fit their model.
+ * `validatesWrites: false`, `put` can store records that do not fit their model. `cluster` has the simulator's options.
  */
-export function withModels(sdl, body, { validatesWrites = true, ...changes } = {}) {
+export function withModels(
+  sdl,
+  body,
+  { validatesWrites = true, settingsOf = (_model) => ({}), cluster = {}, ...changes } = {},
+) {
   const compiled = compile(sdl);
   const schema = createModelSchema(baseSchema, compiled);
   const pushed = { version: 1, sdl, compiled };
@@ -48,6 +52,7 @@ export function withModels(sdl, body, { validatesWrites = true, ...changes } = {
       const { settings, rules, indexes } = keyspaceFor(model);
       await world.createKeyspace('t', model.name, {
         ...settings,
+        ...settingsOf(model),
         rules,
         model: validatesWrites ? model.shape : undefined,
         fixedFields: model.shape.isGenerated && fixedFieldsOf(model.shape),
@@ -66,7 +71,7 @@ export function withModels(sdl, body, { validatesWrites = true, ...changes } = {
         return store.put(admin, { keyspace, key, value: text, overwrite: true, ...args }, {});
       },
     });
-  });
+  }, cluster);
 }
 
 /** `reads` lists the reads that reach the store below the access rules, without the rules' own lookups. */

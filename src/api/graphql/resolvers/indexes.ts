@@ -73,13 +73,21 @@ export const indexMutations: Pick<
     store.dropIndex(principal, { keyspace, index: name }),
 };
 
-function findArguments({ index, equal, from, to, ...page }: QueryFindArgs): FindArguments {
+function findArguments({
+  index,
+  equal,
+  from,
+  to,
+  keyPrefix,
+  ...page
+}: QueryFindArgs): FindArguments {
   return {
     ...rangeArguments(page),
     index,
     equal: equalTexts(equal),
     from: from?.text,
     to: to?.text,
+    keyPrefix: orUndefined(keyPrefix),
   };
 }
 

@@ -14,13 +14,14 @@ import { parseWithRawValues, entryFields, type EntryData } from './data-client.t
 import { parseEvents } from './event-stream.ts';
 
 /** Declares `keys` and the index arguments only if they are used, because older gateways lack them. */
-function changesQuery({ keys, index }: WatchTarget): string {
+function changesQuery({ keys, index, keyPrefix }: WatchTarget): string {
   const isLiveQuery = index !== undefined;
   const args = Object.entries({
     ...{ keyspace: 'String!', key: 'String', prefix: 'String', from: 'String', to: 'String' },
     ...{ after: 'Cursor', snapshot: 'Boolean', consistency: 'ConsistencyLevel' },
     ...(keys && { keys: '[String!]' }),
     ...(isLiveQuery && { index: 'String', equal: '[JSON]', fromValue: 'JSON', toValue: 'JSON' }),
+    ...(keyPrefix && { keyPrefix: 'String' }),
   });
   return `subscription (${args.map(([name, type]) => `$${name}: ${type}`).join(', ')}) {
   changes(${args.map(([name]) => `${name}: $${name}`).join(', ')}) {
@@ -50,6 +51,7 @@ export interface WatchTarget extends Bounds {
   readonly keys?: readonly string[];
   readonly index?: string;
   readonly equal?: readonly RawJson[];
+  readonly keyPrefix?: string | undefined;
   readonly fromValue?: RawJson | undefined;
   readonly toValue?: RawJson | undefined;
   readonly consistency?: string | undefined;

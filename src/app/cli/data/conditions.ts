@@ -9,12 +9,13 @@ export interface Conditions {
   readonly from: RawJson | undefined;
   readonly to: RawJson | undefined;
   readonly prefix: string | undefined;
+  readonly keyPrefix: string | undefined;
 }
 
 export function parseConditions(flags: Flags): Conditions {
   const isText = flags['text'] === true;
   // Unlike a key, an indexed string can be empty.
-  const [from, to, prefix] = ['from', 'to', 'prefix'].map((name) =>
+  const [from, to, prefix, keyPrefix] = ['from', 'to', 'prefix', 'key-prefix'].map((name) =>
     typeof flags[name] === 'string' ? flags[name] : undefined,
   );
   if (prefix !== undefined && (from ?? to) !== undefined)
@@ -24,6 +25,7 @@ export function parseConditions(flags: Flags): Conditions {
     from: from === undefined ? undefined : parseScalar(from, isText, '--from'),
     to: to === undefined ? undefined : parseScalar(to, isText, '--to'),
     prefix,
+    keyPrefix,
   };
   // The API reads a null bound as no bound. That is right for --from, but here it would match everything.
   if (conditions.to?.text === 'null')

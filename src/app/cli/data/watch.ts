@@ -52,7 +52,7 @@ function parseSelection(flags: Flags, keys: readonly string[]): Omit<WatchTarget
     const { from: fromValue, to: toValue, ...conditions } = parseConditions(flags);
     return { index, ...conditions, fromValue, toValue };
   }
-  const needsIndex = ['equal', 'text'].find((option) => flags[option] !== undefined);
+  const needsIndex = ['equal', 'text', 'key-prefix'].find((option) => flags[option] !== undefined);
   if (needsIndex !== undefined) throw new UsageError(`--${needsIndex} requires --index.`);
   const bounds = parseBounds(flags);
   if (keys.length === 0) return bounds;

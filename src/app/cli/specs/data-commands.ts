@@ -22,6 +22,7 @@ const equal = {
   help: "Value of the index's first field. Repeat the option for the following fields",
   isRepeatable: true,
 };
+const keyPrefix = { value: 'TEXT', help: 'Require the key to have this prefix' };
 const textConditions = {
   help: 'Treat --equal, --from and --to as strings instead of parsing them as JSON',
 };
@@ -187,6 +188,7 @@ export const dataCommands = {
       from: { value: 'JSON', help: 'Lowest value of the next field, inclusive' },
       to: { value: 'JSON', help: 'Upper bound of the next field, exclusive' },
       prefix: { value: 'TEXT', help: 'Require the next field to be a string with this prefix' },
+      'key-prefix': keyPrefix,
       text: textConditions,
       limit,
       reverse: { help: 'List entries in descending order' },
@@ -212,6 +214,7 @@ export const dataCommands = {
       ...bounds,
       index: { value: 'NAME', help: 'Select entries by this index' },
       equal,
+      'key-prefix': keyPrefix,
       text: textConditions,
       count: { value: 'N', help: 'Exit after N changes' },
       snapshot: { help: 'Print the current entries first, and again after a reconnect' },

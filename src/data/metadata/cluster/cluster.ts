@@ -1,6 +1,7 @@
 import type { ClaimQuorum } from '../../../replication/coordinator/consensus/ballots.ts';
 import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import type { PlacedKey, Target } from '../../../replication/coordinator/plan.ts';
+import { sharesOf } from '../../../replication/coordinator/range/fetch-shares.ts';
 import type { PlacedRange } from '../../../replication/coordinator/range/placed-range.ts';
 import {
   layoutIdOf,
@@ -229,6 +230,7 @@ export class Cluster {
       convergence: convergenceOf(keyspace),
       epoch,
       replicationFactor,
+      splitKeys: placement.splitKeys,
       ...this.#ownersOf(placement, placement.partitionsOfRange(bounds.from, bounds.to)),
       primariesOf: (key) =>
         this.#replicasOfPartition(placement, placement.partitionOf(key)).primaries,
@@ -310,6 +312,9 @@ export class Cluster {
       abandoned: [...new Set(inRegions)].filter((id) => !targets.has(id)),
       targets: [...targets.values()],
       groups: [...groups.values()],
+      shares: sharesOf(
+        partitions.map((one) => this.#replicasOfPartition(placement, one).primaries),
+      ),
       regions: [...regions.values()],
     };
     this.#ownersCache.set(partitions, owners);
@@ -364,4 +369,4 @@ function replicaNotConfiguredError(id: string): StoreError {
   );
 }
 
-type Owners = Pick<PlacedRange, 'targets' | 'groups' | 'regions' | 'abandoned'>;
+type Owners = Pick<PlacedRange, 'targets' | 'groups' | 'shares' | 'regions' | 'abandoned'>;

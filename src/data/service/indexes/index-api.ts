@@ -21,7 +21,12 @@ export interface IndexPlace {
   readonly key?: string | undefined;
 }
 
-export interface IndexQuery extends Conditions, PageArguments {
+export interface IndexConditions extends Conditions {
+  /** Selects only the keys with this prefix, so that only their replicas are asked. */
+  readonly keyPrefix?: string | undefined;
+}
+
+export interface IndexQuery extends IndexConditions, PageArguments {
   /** Like `after`. If the values are too long for an index entry, the page may start earlier. */
   readonly lower?: IndexPlace | undefined;
   /** Like `before`, and like `lower` for long values. */

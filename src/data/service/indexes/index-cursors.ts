@@ -1,7 +1,7 @@
 import { badInput } from '../../../base/errors.ts';
 import { select, type Selection } from '../../../replication/indexing/selection.ts';
 import { positionOf, skippedTerm, valuePrefix } from '../../../replication/indexing/terms.ts';
-import { keyAfter } from '../../../replication/placement/key-bounds.ts';
+import { keyAfter, prefixBounds } from '../../../replication/placement/key-bounds.ts';
 import { compareKeys } from '../../../replication/placement/key-order.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { Signer } from '../signing/signer.ts';
@@ -65,6 +65,19 @@ export function boundsBetween(
   if (lower !== undefined && compareKeys(lower, from) > 0) from = lower;
   if (upper !== undefined && compareKeys(upper, to) < 0) to = upper;
   return { from, to };
+}
+
+/** If a query fixes every field, its entries are in key order, and those of a key prefix lie together. */
+export function boundsOfKeyPrefix(
+  selection: Selection,
+  { equal = [], keyPrefix }: Pick<IndexQuery, 'equal' | 'keyPrefix'>,
+): Selection {
+  if (!keyPrefix || selection.exact || equal.length < selection.index.fields.length)
+    return selection;
+  const { from = selection.from, to = selection.to } = prefixBounds(
+    positionOf(selection.from, keyPrefix),
+  );
+  return { ...selection, from, to };
 }
 
 /** Returns the bounds of a page that starts at the place, and of one that ends there. */

@@ -8,6 +8,9 @@ import {
 import { positionIn, type Selection } from '../../../replication/indexing/selection.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { policies } from '../../metadata/policies.ts';
+import { checkBound } from '../../metadata/keyspaces/key-checks.ts';
+import { prefixOfEqual } from '../../models/partition.ts';
+import type { IndexConditions } from './index-api.ts';
 import type { Entry } from '../store.ts';
 import type { Index } from '../../metadata/indexes/index-record.ts';
 
@@ -35,6 +38,21 @@ export function checkUsable(index: Index): Index {
 export function failedIndexError(name: string): StoreError {
   const message = `Index "${name}" cannot be queried, because its build failed. Fix the keys that its "failure" lists, then drop it and create it again.`;
   return badInput(message, 'index', { value: name });
+}
+
+/**
+ * Returns the prefix that every key of a query has: the given one, or that of a model's partition if the query fixes its
+ * field. Throws BAD_USER_INPUT.
+ */
+export function keyPrefixOf(
+  { model }: Keyspace,
+  { fields }: IndexDefinition,
+  { equal, keyPrefix = '' }: IndexConditions,
+): string {
+  checkBound(keyPrefix, 'keyPrefix');
+  if (model?.partitionBy === undefined) return keyPrefix;
+  const implied = prefixOfEqual(fields.indexOf(`/${model.partitionBy}`), equal);
+  return implied?.startsWith(keyPrefix) ? implied : keyPrefix;
 }
 
 /** Returns the catalog that the replicas get. It leaves out failed indexes. */

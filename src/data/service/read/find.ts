@@ -17,6 +17,7 @@ import {
   type Selection,
 } from '../../../replication/indexing/selection.ts';
 import { skippedTerm, termAt } from '../../../replication/indexing/terms.ts';
+import { prefixBounds } from '../../../replication/placement/key-bounds.ts';
 import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
 import type { Rows } from '../cache/bare-keys.ts';
 import { asFresh } from '../cache/bound.ts';
@@ -32,8 +33,19 @@ import type {
   SkippedKeysArguments,
 } from '../indexes/index-api.ts';
 import type { Index } from '../../metadata/indexes/index-record.ts';
-import { boundsBetween, IndexEdge, signPosition } from '../indexes/index-cursors.ts';
-import { checkUsable, entryPosition, findIndex, requireIndex } from '../indexes/index-lookup.ts';
+import {
+  boundsBetween,
+  boundsOfKeyPrefix,
+  IndexEdge,
+  signPosition,
+} from '../indexes/index-cursors.ts';
+import {
+  checkUsable,
+  entryPosition,
+  findIndex,
+  keyPrefixOf,
+  requireIndex,
+} from '../indexes/index-lookup.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { policies } from '../../metadata/policies.ts';
@@ -142,8 +154,8 @@ interface IndexRead {
   readonly keyspace: Keyspace;
   readonly index: Index;
   readonly readOptions: ReadOptions & ResolvedLevel;
-  /** Reads the keys that the session lists, once. Undefined at a level that ignores the session. */
-  readonly knownCells: (() => Promise<KnownCells | undefined>) | undefined;
+  /** Reads the session's keys that have a prefix, once. Undefined at a level that ignores the session. */
+  readonly knownCells: ((keyPrefix: string) => Promise<KnownCells | undefined>) | undefined;
   readonly flags: ScanFlags;
 }
 
@@ -155,11 +167,16 @@ async function startIndexRead(
   const { keyspace, resolved, session } = scope;
   const index = await resolveIndex(deps, scope, args.index);
   const readOptions = { ...resolved, session };
-  let reading: Promise<KnownCells | undefined> | undefined;
-  const knownCells =
-    resolved.level.floor === 'none'
-      ? undefined
-      : () => (reading ??= readSessionKeys(deps, keyspace, withBoundForSession(readOptions)));
+  if (resolved.level.floor === 'none')
+    return { keyspace, index, readOptions, knownCells: undefined, flags: args };
+  const readings = new Map<string, Promise<KnownCells | undefined>>();
+  const knownCells = (keyPrefix: string): Promise<KnownCells | undefined> => {
+    const reading =
+      readings.get(keyPrefix) ??
+      readSessionKeys(deps, { keyspace, keyPrefix }, withBoundForSession(readOptions));
+    readings.set(keyPrefix, reading);
+    return reading;
+  };
   return { keyspace, index, readOptions, knownCells, flags: args };
 }
 
@@ -174,7 +191,7 @@ async function readQuery(
   const selection = select(read.index, query);
   const page = await readPage(deps, read, selection, query);
   const { bareKeys } = page;
-  flags.onScanned?.(page.rows.length + (bareKeys?.length ?? 0));
+  flags.onScanned?.(page.rows.length + page.foreignRows + (bareKeys?.length ?? 0));
   const omitValues = shouldOmitValues(keyspace, flags);
   const reverse = query.last !== undefined;
   const edges: IndexEdge[] = [];
@@ -280,7 +297,9 @@ async function readPage(
   args: IndexQuery,
 ): Promise<IndexPage> {
   const { limit, reverse } = checkPage(args.first, args.last);
-  const bounds = boundsBetween(deps.signer, { keyspace, selection }, args);
+  const keyPrefix = keyPrefixOf(keyspace, selection.index, args);
+  const narrowed = boundsOfKeyPrefix(selection, { equal: args.equal, keyPrefix });
+  const bounds = boundsBetween(deps.signer, { keyspace, selection: narrowed }, args);
   const { clock } = deps.coordinator;
   const positionOf = (key: string, cell: Cell): string | undefined =>
     placeEntry(
@@ -288,13 +307,13 @@ async function readPage(
       toEntry(keyspace, key, { cell, nowMs: clock.nowMs(), ignoresLosers: true }),
       args,
     );
-  const scan = { limit, reverse, bounds, positionOf };
+  const scan = { limit, reverse, bounds, keyPrefix, positionOf };
   const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
     readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
   const { from, to } = selection.exact ?? selection;
   const { merges, isLww } = policies[keyspace.conflicts];
   const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
-  const known = knownCells && (await knownCells());
+  const known = knownCells && (await knownCells(keyPrefix));
   const page = await readCachedPage<IndexPage>(deps, {
     limit,
     reverse,
@@ -302,7 +321,7 @@ async function readPage(
     readOptions,
     bounds,
     index: selection.index,
-    variant: `${from}\0${to}${placement}`,
+    variant: `${from}\0${to}\0${keyPrefix}${placement}`,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
     placeOf: flags.allowsBareKeys && !reverse ? positionOf : undefined,
     read,
@@ -321,7 +340,10 @@ interface IndexSelection {
 
 type IndexPage = FoundPage & Pick<Rows, 'bareKeys'>;
 type KnownCells = ReadonlyMap<string, Cell>;
-type IndexScan = Pick<FindOptions, 'limit' | 'reverse' | 'bounds' | 'positionOf' | 'known'>;
+type IndexScan = Pick<
+  FindOptions,
+  'limit' | 'reverse' | 'bounds' | 'keyPrefix' | 'positionOf' | 'known'
+>;
 
 /** Reports for each of the session's keys whether a page that was read without it would be the same with it. */
 function reflectsEach(clock: Clock, { rows, bareKeys, basis }: IndexPage, scan: IndexScan) {
@@ -350,10 +372,13 @@ async function readIndex(
   const { merges } = policies[keyspace.conflicts];
   const options = { ...scan, plan: readOptions.plan, selection, merges, resolve };
   try {
-    return await withPageErrors(
-      readOptions,
-      findPage(coordinator, cluster.placeScan(keyspace), options),
-    );
+    const placed = cluster.placeScan(keyspace, prefixBounds(scan.keyPrefix));
+    const page = await withPageErrors(readOptions, findPage(coordinator, placed, options));
+    // The balancer learns of any one row, so that it can split a busy prefix between its keys.
+    const row = page.rows[Math.floor(coordinator.clock.monotonicMs()) % page.rows.length];
+    const key = row?.key ?? scan.keyPrefix;
+    if (placed.splitKeys && key !== '') cluster.placeClientKey(keyspace, key);
+    return page;
   } catch (error) {
     if (error instanceof StoreError && error.code === 'INDEX_BUILDING')
       deps.onIndexBuilding(keyspace);
@@ -367,10 +392,11 @@ async function readIndex(
  */
 async function readSessionKeys(
   { reader }: FindDeps,
-  keyspace: Keyspace,
+  { keyspace, keyPrefix }: { keyspace: Keyspace; keyPrefix: string },
   readOptions: ReadOptions,
 ): Promise<KnownCells | undefined> {
-  const keys = floorsWithin(readOptions.session, { keyspace, bounds: {} }).map(({ key }) => key);
+  const bounds = prefixBounds(keyPrefix);
+  const keys = floorsWithin(readOptions.session, { keyspace, bounds }).map(({ key }) => key);
   if (keys.length === 0) return undefined;
   const reads = await reader.readMany({ keyspace, keys }, { readOptions });
   return new Map([...reads].map(([key, { entry }]) => [key, entry.cell]));

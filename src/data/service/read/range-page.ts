@@ -22,6 +22,7 @@ import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import { toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { verifyCursor, signCursor } from '../signing/signed-values.ts';
+import { readLeadingRanges } from './leading-ranges.ts';
 import type { Reader, ReadOptions } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
 import type { Signer } from '../signing/signer.ts';
@@ -103,8 +104,11 @@ export async function readRange(
       placeOf: mayBeBare ? placeOf : undefined,
       read: (options) => {
         const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, options);
-        const placed = cluster.placeRange(keyspace, bounds);
-        return range(deps, placed, { ...size, plan: options.plan, resolve });
+        return readLeadingRanges(cluster.placeRange(keyspace, bounds), {
+          ...size,
+          place: (part) => cluster.placeScan(keyspace, part),
+          read: (placed) => range(deps, placed, { ...size, plan: options.plan, resolve }),
+        });
       },
     },
   );

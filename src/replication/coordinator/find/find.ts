@@ -32,6 +32,8 @@ const parsedCharsPerMs = 200_000;
 export interface FindOptions extends RangeOptions, OverflowQuery {
   /** The half-open range of positions that the page may cover. */
   readonly bounds: { readonly from: string; readonly to: string };
+  /** Only keys with this prefix can match. The replicas list others too, which are passed without being read. */
+  readonly keyPrefix: string;
   /** Returns the one position at which a key with this cell belongs, or undefined if it does not match. */
   readonly positionOf: (key: string, cell: Cell) => string | undefined;
   /** Cells that the caller has read already. They are considered even if no replica lists them. */
@@ -50,13 +52,15 @@ export interface FoundPage {
   readonly more: boolean;
   /** The last position scanned, if the page ended early after many candidates did not match. */
   readonly upTo?: string;
+  /** The number of entries that were passed because their keys lack the prefix. */
+  readonly foreignRows: number;
   readonly receipt: Receipt;
   /** Undefined if the page ended early, or used more than the replicas' listings. */
   readonly basis?: PageBasis | undefined;
 }
 
 /**
- * Reads one page of an index. `placed` covers the whole keyspace, because any partition may hold a match.
+ * Reads one page of an index. `placed` covers all keys with the prefix, because any of them may match.
  *
  * Replicas only list candidates. Each one is read at the plan's level and placed by the value that was read, so a stale
  * replica can neither add a row nor misplace one. As in `range`, the page grows up to the frontier that a quorum of
@@ -105,6 +109,7 @@ class IndexMerge {
   #passed = 0;
   /** The cost of the positions that added no row to the page. See `costOf`. */
   #skipped = 0;
+  #foreignRows = 0;
 
   constructor(deps: Deps, quorum: RangeQuorum, options: FindOptions) {
     this.#deps = deps;
@@ -144,7 +149,8 @@ class IndexMerge {
   }
 
   get #position(): ScanPosition {
-    return { decidedUpTo: this.#decidedUpTo, bytes: this.#fill.bytesLeft };
+    const [found, bytes] = [this.#rows.length, this.#fill.bytesLeft];
+    return { decidedUpTo: this.#decidedUpTo, passed: this.#passed, found, bytes };
   }
 
   #frontier(): ScanMark | undefined {
@@ -165,7 +171,7 @@ class IndexMerge {
     }
     const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
     const batch = listed.slice(0, Math.min(wanted, decideBatchSize));
-    const unread = batch.filter((position) => !this.#evaluated.has(keyAt(position)));
+    const unread = batch.filter((position) => this.#needsReading(keyAt(position)));
     const evaluating = this.#evaluateEach(await this.#candidates.read(unread));
     if (evaluating instanceof Promise) await evaluating;
     for (const position of batch) this.#pass(position);
@@ -174,11 +180,18 @@ class IndexMerge {
     return isCaughtUp;
   }
 
+  /** Call it once for each position. */
+  #needsReading(key: string): boolean {
+    if (key.startsWith(this.#options.keyPrefix)) return !this.#evaluated.has(key);
+    this.#foreignRows += 1;
+    return false;
+  }
+
   #acceptPage(page: ScanPage['cells']): unknown {
     const unread = new Map<string, Cell>();
     for (const { key: position, stored } of page) {
       const key = keyAt(position);
-      if (!this.#evaluated.has(key) && !unread.has(key)) unread.set(key, stored.cell);
+      if (this.#needsReading(key) && !unread.has(key)) unread.set(key, stored.cell);
       this.#skipped += costOf(stored.cell);
     }
     this.#passed += page.length;
@@ -244,6 +257,7 @@ class IndexMerge {
     return {
       rows,
       more: rows.length < sorted.length || upTo !== undefined,
+      foreignRows: this.#foreignRows,
       receipt: rangeReceipt(this.#quorum, plan, state),
       ...(upTo === undefined ? { basis: this.#basis(rows, sorted[rows.length]) } : { upTo }),
     };

@@ -23,6 +23,10 @@ export interface PlacedRange extends KeyBounds {
   readonly targets: readonly Target[];
   /** The distinct sets of primaries in the range, as replica IDs. */
   readonly groups: readonly (readonly string[])[];
+  /** The fraction of the range's partitions that each replica holds, by ID. */
+  readonly shares: ReadonlyMap<string, number>;
+  /** The first keys of the keyspace's ranges, except for the first. Undefined if keys are hashed. */
+  readonly splitKeys?: readonly string[] | undefined;
   /** The distinct regional quorums in the range. Empty or absent if the keyspace has no regions. */
   readonly regions?: readonly RegionQuorums[] | undefined;
   /** Lost replicas that `regions` still lists, but that the move in progress no longer counts. */

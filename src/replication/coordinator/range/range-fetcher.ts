@@ -4,6 +4,7 @@ import type { Deps } from '../deps.ts';
 import { sortByHealth } from '../health-order.ts';
 import { hedgeLimits, minTimerMs, type Hedge } from '../hedging.ts';
 import type { Plan, Target } from '../plan.ts';
+import { FetchShares, type ScanProgress } from './fetch-shares.ts';
 import { isSameDigest } from './range-compare.ts';
 import type { PageOrder } from './range-order.ts';
 import { satisfiesGroups } from '../region-quorum.ts';
@@ -21,9 +22,7 @@ const minDigestPageSize = 8;
 const rotationMs = 10;
 
 /** The progress of a scan, and the number of bytes to fetch next. */
-export interface ScanPosition {
-  /** The last key that has been decided. */
-  readonly decidedUpTo: string | undefined;
+export interface ScanPosition extends ScanProgress {
   readonly bytes: number;
 }
 
@@ -36,6 +35,9 @@ export interface ScanPosition {
  *
  * Only the required number of replicas is called until one is late. The others also send digests when the read repair
  * budget allows. Without digests, every replica is called, unless one response is enough or some are in other regions.
+ *
+ * If the keys have different primaries, no two replicas have the same page, and each sends only its share of one. In a
+ * small cluster, they take turns to be left out, under the same budget.
  */
 export class RangeFetcher {
   readonly sources: readonly RangeSource[];
@@ -46,9 +48,14 @@ export class RangeFetcher {
   readonly #order: PageOrder;
   readonly #hedge: Hedge;
   readonly #needsOneReplica: boolean;
-  readonly #spansRegions: boolean;
+  /** Whether pages are fetched only from a quorum of each group, unless `#queriesAll`. */
+  readonly #isSelective: boolean;
   /** The sources in the order in which they are chosen for the full page. Empty if digests are not used. */
   readonly #rotation: readonly RangeSource[];
+  /** The sources in the order in which they are chosen to cover the groups. */
+  readonly #preferred: readonly RangeSource[];
+  /** Undefined if all keys have the same primaries. */
+  readonly #shares: FetchShares | undefined;
   /** Whether to also query replicas beyond the quorum. */
   #queriesAll = true;
 
@@ -66,26 +73,34 @@ export class RangeFetcher {
     const usesDigests =
       placed.groups.length === 1 && required > 1 && this.#limit >= minDigestPageSize;
     this.#needsOneReplica = required === 1 && conditions.every(({ need }) => need === 1);
-    this.#spansRegions = targets.some(({ isRemote }) => isRemote);
-    this.#rotation = usesDigests ? this.#rotate() : [];
-    if (usesDigests) this.#queriesAll = deps.repair.comparisonBudget.tryTake(this.#limit);
-    else if (this.#spansRegions && !this.#needsOneReplica) this.#queriesAll = false;
+    const spansRegions = targets.some(({ isRemote }) => isRemote);
+    const isShared = placed.groups.length > 1;
+    // In a larger cluster, few could be left out, and the page would wait for the shortest share of each group.
+    const isSmall = placed.groups.every(({ length }) => targets.length < 2 * length);
+    const takesTurns = isShared && isSmall && !spansRegions;
+    this.#shares = isShared ? new FetchShares(placed.shares, this.#limit, args.order) : undefined;
+    this.#rotation = usesDigests ? this.#rotate('sum') : [];
+    this.#preferred = takesTurns ? this.#rotate('read') : this.sources;
+    if (usesDigests || (takesTurns && !this.#needsOneReplica))
+      this.#queriesAll = deps.repair.comparisonBudget.tryTake(this.#limit);
+    else if (spansRegions && !this.#needsOneReplica) this.#queriesAll = false;
+    this.#isSelective = spansRegions || takesTurns;
   }
 
   /**
    * Fetches from every replica that is needed to advance the frontier. If one response per key is enough, or some
-   * replicas are in other regions, uses only as many as it takes to cover all groups.
+   * replicas are better left out, uses only as many as it takes to cover all groups.
    */
   fetchNeeded(position: ScanPosition): void {
     if (position.decidedUpTo === undefined && this.#rotation.length > 0)
       return this.#fetchFirstPage(position);
-    const isSelective = this.#needsOneReplica || (this.#spansRegions && !this.#queriesAll);
+    const isSelective = this.#needsOneReplica || (this.#isSelective && !this.#queriesAll);
     const wanted = isSelective ? this.#coveringSources() : this.sources;
     for (const source of wanted) {
       if (source.state === 'FAILED' || source.state === 'IN_FLIGHT' || source.exhausted) continue;
       const consumed =
         source.reached === undefined || !this.#order.isBeyond(source.reached, position.decidedUpTo);
-      if (consumed) this.#fetch(source, position);
+      if (consumed || this.#shares?.isRunningOut(source, position)) this.#fetch(source, position);
     }
   }
 
@@ -181,11 +196,12 @@ export class RangeFetcher {
 
   #fetch(source: RangeSource, position: ScanPosition): void {
     const options = this.fetchOptions(position);
-    const limit = Math.min(maxFetchSize, options.limit * fetchGrowthFactor ** source.pages);
-    void source.fetch({ ...options, limit });
+    const rows =
+      this.#shares?.take(source, position) ?? options.limit * fetchGrowthFactor ** source.pages;
+    void source.fetch({ ...options, limit: Math.min(maxFetchSize, rows) });
   }
 
-  fetchOptions({ bytes, decidedUpTo }: ScanPosition): FetchOptions {
+  fetchOptions({ bytes, decidedUpTo }: Pick<ScanPosition, 'bytes' | 'decidedUpTo'>): FetchOptions {
     const { clock } = this.#deps;
     const { deadlineMs } = this.#plan;
     const summed = decidedUpTo === undefined && this.#rotation.length > 0;
@@ -199,18 +215,18 @@ export class RangeFetcher {
   /** Greedily picks live sources until every group has enough. */
   #coveringSources(): readonly RangeSource[] {
     const chosen = this.sources.filter(({ state }) => state === 'READY' || state === 'IN_FLIGHT');
-    const candidates = this.sources.filter((source) => canFetch(source) && source.isLive);
+    const candidates = this.#preferred.filter((source) => canFetch(source) && source.isLive);
     return completeQuorum(this.#quorum.conditions, chosen, candidates);
   }
 
   /** Rotates among equally healthy replicas, because a full page costs several times as much as a digest. */
-  #rotate(): readonly RangeSource[] {
+  #rotate(rankedBy: 'sum' | 'read'): readonly RangeSource[] {
     const { targets } = this.#quorum.placed;
     const from = Math.floor(this.#deps.clock.monotonicMs() / rotationMs) % targets.length;
     const rotated = [...targets.slice(from), ...targets.slice(0, from)];
     const sourceOf = (target: Target) => this.sources.filter((source) => source.target === target);
-    // Rank by digest latency. A slow replica still sends digests, so its recovery is noticed.
-    return sortByHealth(sortByHealth(rotated, 'read'), 'sum').flatMap(sourceOf);
+    // With digests, rank by their latency. A slow replica still sends them, so its recovery is noticed.
+    return sortByHealth(sortByHealth(rotated, 'read'), rankedBy).flatMap(sourceOf);
   }
 }
 

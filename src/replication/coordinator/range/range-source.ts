@@ -10,6 +10,7 @@ import {
   type SharedPages,
   type StoredCell,
 } from '../../replica/replica.ts';
+import { isCutShort } from '../../replica/guard/size-estimator.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { keyAfter, type KeyBounds } from '../../placement/key-bounds.ts';
 import type { Target } from '../plan.ts';
@@ -79,6 +80,9 @@ export class RangeSource {
   pending: Promise<void> | undefined;
   /** The number of pages requested. */
   pages = 0;
+  receivedRows = 0;
+  /** True if the byte limit ended the latest page. */
+  wasCutByBytes = false;
   /** Responses to all but the latest call are ignored. */
   #callId = 0;
 
@@ -155,6 +159,8 @@ export class RangeSource {
         this.#byKey();
         if (position === undefined) this.#storeFirstPage(page);
         this.#applyPage(page, position);
+        this.receivedRows += page.cells.length;
+        this.wasCutByBytes = isCutShort(args, page);
       },
     });
   }

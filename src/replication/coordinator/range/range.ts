@@ -106,14 +106,14 @@ class RangeMerge {
     let isTruncated = false;
     for (;;) {
       this.#fetcher.adoptMatchingPages(this.#position);
-      const frontier = frontierOf(this.#sources, this.#quorum.conditions, this.#order);
+      const frontier = this.#frontier();
       const isCaughtUp = frontier === undefined || (await this.#decideUpTo(frontier));
       this.#dropExpired();
       if (this.#fill.hasOverflowed || (isCaughtUp && frontier === END)) break;
       isTruncated = shouldEndEarly(this.#plan, clock, this.#skipped);
       if (isTruncated) break;
-      // Received keys are still undecided, so do not fetch yet.
-      if (!isCaughtUp) continue;
+      // Received keys are still undecided, or responses arrived while keys were decided, so do not fetch yet.
+      if (!isCaughtUp || frontier !== this.#frontier()) continue;
       this.#fetcher.fetchNeeded(this.#position);
       const leftMs = this.#plan.deadlineMs - clock.monotonicMs();
       if (leftMs <= 0) throw this.#error('late');
@@ -145,7 +145,12 @@ class RangeMerge {
   }
 
   get #position(): ScanPosition {
-    return { decidedUpTo: this.#decidedUpTo, bytes: this.#fill.bytesLeft };
+    const [found, bytes] = [this.#rows.length, this.#fill.bytesLeft];
+    return { decidedUpTo: this.#decidedUpTo, passed: found + this.#skipped, found, bytes };
+  }
+
+  #frontier(): ScanMark | undefined {
+    return frontierOf(this.#sources, this.#quorum.conditions, this.#order);
   }
 
   /** Returns true if every key up to the frontier is now decided. */

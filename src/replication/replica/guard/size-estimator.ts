@@ -73,7 +73,10 @@ export class SizeEstimator {
 }
 
 /** Reports whether the byte limit ended the page. */
-export function isCutShort({ limit }: ScanRequest, { cells, exhausted }: ScanPage): boolean {
+export function isCutShort(
+  { limit }: Pick<ScanRequest, 'limit'>,
+  { cells, exhausted }: ScanPage,
+): boolean {
   return !exhausted && cells.length < limit;
 }
 

@@ -2,6 +2,7 @@ import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import { applyCursors, rangeBounds } from '../../../data/service/read/range-page.ts';
 import { checkPage } from '../../../data/service/request/validation.ts';
 import type { Call, Entry, RangeResult, RequestArguments } from '../../../data/service/store.ts';
+import { withoutReplicaActivity } from '../redact.ts';
 import {
   allowsEveryKey,
   intersectBounds,
@@ -84,7 +85,8 @@ export async function readVisibleRange(
       (!isForDeletion || request.allows('DELETE', entry)),
     findStop: (batch, scanned) => findStop(request, batch, { scanned, isLate: reads.isLate }),
   });
-  const { receipt } = reads;
+  // Hidden rows can decide how many ranges are read, and so how many replicas respond.
+  const receipt = isDecided ? reads.receipt : withoutReplicaActivity(reads.receipt);
   const visible = page.edges.map(({ entry }) => entry);
   const result = { ...toConnection(page, args, (entry) => reads.release(entry, args)), receipt };
   return withSessionAfterFilter(request, call, { scope: bounds, visible }, result);

@@ -49,6 +49,7 @@ export type FindOptions = Keyspace &
     from: unknown;
     to: unknown;
     prefix: string;
+    keyPrefix: string;
   }>;
 
 type ModelRead = { readonly model: string } & CallOptions &

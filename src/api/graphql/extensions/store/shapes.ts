@@ -91,6 +91,7 @@ export const shapes = {
     from: optional(json),
     to: optional(json),
     prefix: text,
+    keyPrefix: text,
     ...page,
     ...call,
     maxStalenessMs: count,

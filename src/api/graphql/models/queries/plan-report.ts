@@ -15,13 +15,16 @@ export function withPlan(result: ExecutionResult, context: RequestContext): Exec
       'planError',
       `The plan requires the ADMIN role; this credential has ${role}.`,
     );
-  const plan = plansOf(context).map(({ model, index = null, isFullScan, examined, advice }) => ({
-    model,
-    index,
-    isFullScan,
-    examined,
-    advice: advice ?? null,
-  }));
+  const plan = plansOf(context).map(
+    ({ model, index = null, isFullScan, examined, replicas, advice }) => ({
+      model,
+      index,
+      isFullScan,
+      examined,
+      replicas: replicas.size,
+      advice: advice ?? null,
+    }),
+  );
   return withExtension(result, 'plan', plan);
 }
 

@@ -8,7 +8,7 @@ import type { Model } from '../../../../data/models/model.ts';
 import { conjunctsOf, type Column } from '../../../../data/queries/conditions.ts';
 import { idsIn, joinOf, relationsIn, withIds } from '../../../../data/queries/joins.ts';
 import { matches, type Row } from '../../../../data/queries/matches.ts';
-import { indexConditionsOf } from '../../../../data/queries/plan.ts';
+import { indexConditionsOf, partitionsOf } from '../../../../data/queries/plan.ts';
 import type { Filter, RelatedFilter } from '../../../../data/queries/query.ts';
 import { compileRules } from '../../../../data/rules/compile.ts';
 import { memoize } from '../../../../base/runtime/memoize.ts';
@@ -182,8 +182,12 @@ function sourcesOf({ model, filter }: Selection, scope: LiveScope, needsQuorum: 
 /** Returns the parts of the feed that cover every match, narrowest first. */
 function selectorsOf(model: Model, filter: Filter): readonly Selector[] {
   const range = indexConditionsOf(model, filter);
-  const selectors: Selector[] = range ? [indexSelector(range.index, range.conditions)] : [];
-  let prefix = '';
+  const partitions = partitionsOf(model, conjunctsOf(filter));
+  const keyPrefix = partitions?.length === 1 ? partitions[0] : undefined;
+  const selectors: Selector[] = range
+    ? [indexSelector(range.index, range.conditions, keyPrefix)]
+    : [];
+  let prefix = keyPrefix ?? '';
   for (const part of conjunctsOf(filter)) {
     if (part.kind !== 'in' && part.kind !== 'startsWith') continue;
     if (part.ignoreCase || part.path.join('.') !== 'id') continue;
@@ -194,6 +198,10 @@ function selectorsOf(model: Model, filter: Filter): readonly Selector[] {
   return [...selectors, ...(prefix === '' ? [] : [{ prefix }]), {}];
 }
 
-export function indexSelector(index: string, { equal, prefix, from, to }: Conditions): Selector {
-  return { index, equal, prefix, fromValue: from, toValue: to };
+export function indexSelector(
+  index: string,
+  { equal, prefix, from, to }: Conditions,
+  keyPrefix: string | undefined,
+): Selector {
+  return { index, equal, prefix, fromValue: from, toValue: to, keyPrefix };
 }

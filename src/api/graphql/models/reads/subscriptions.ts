@@ -12,6 +12,7 @@ import {
   rootFields,
   typesOf,
 } from '../../../../data/models/names.ts';
+import { prefixOfEqual } from '../../../../data/models/partition.ts';
 import { matches } from '../../../../data/queries/matches.ts';
 import { everything, type Filter } from '../../../../data/queries/query.ts';
 import { checkLevel } from '../../../../security/quotas/allowed-levels.ts';
@@ -56,7 +57,11 @@ export function subscriptionFields(model: Model): RootField[] {
     return {
       name: indexFields(model, indexApiName(index)).changed,
       indexed: fields,
-      select: (args) => indexSelector(index.name, toConditions(fields, args)),
+      select(args) {
+        const conditions = toConditions(fields, args);
+        const at = index.fields.indexOf(model.shape.partitionBy ?? '');
+        return indexSelector(index.name, conditions, prefixOfEqual(at, conditions.equal));
+      },
       where: {
         argument: nameBeside(fields, 'where'),
         own: (current, args) => indexQuery(current, index, toConditions(fields, args)).filter,
