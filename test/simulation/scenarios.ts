@@ -1,4 +1,5 @@
 import type { Scenario } from './scenario.ts';
+import { applicationGrowing } from './workloads/application/growing.ts';
 import { application } from './workloads/application/scenario.ts';
 import { availability } from './workloads/availability.ts';
 import { causal } from './workloads/causal.ts';
@@ -130,4 +131,5 @@ export const scenarios: readonly Scenario[] = [
   userWrites,
   validatedReads,
   application,
+  applicationGrowing,
 ];

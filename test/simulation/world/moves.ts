@@ -4,8 +4,11 @@ import {
   type Member,
   type MoveStage,
 } from '../../../src/replication/placement/membership.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
+import type { KeyRange } from '../../../src/replication/placement/key-range.ts';
 import type { Random } from '../../../src/base/runtime/random.ts';
 import { freeSeat } from '../../../src/data/topology/plan.ts';
+import { withRanges } from '../../../src/data/topology/range-edits.ts';
 import {
   startChange,
   cancelChange,
@@ -61,16 +64,19 @@ export class Moves {
   /** Waits for the current change to finish. Call after the faults have ended. */
   async settle(): Promise<void> {
     const { gateways, schedule, problems } = this.#world;
-    const topologies = gateways.flatMap(({ assembled }) => assembled.topology ?? []);
-    const [first] = topologies;
-    if (!first) return;
+    // A gateway that a fault has chosen can be replaced meanwhile.
+    const running = () => gateways.flatMap(({ assembled }) => assembled.topology ?? []);
+    if (running().length === 0) return;
     const untilMs = schedule.nowMs + limitMs;
     for (; schedule.nowMs < untilMs; await this.#world.sleep(500)) {
-      await first.manager.change((found) => setPaused(found, false)).catch(() => undefined);
+      const resuming = running()[0]!.manager.change((found) => setPaused(found, false));
+      await Promise.race([resuming.catch(() => undefined), this.#world.sleep(10_000)]);
+      const topologies = running();
       const epochs = new Set(topologies.map(({ manager }) => manager.current?.epoch));
-      if (epochs.size === 1 && topologies.every(({ manager }) => !manager.current?.change)) return;
+      const isBusy = topologies.some(({ manager: { current } }) => current?.change ?? current?.queued);
+      if (epochs.size === 1 && !isBusy) return;
     }
-    const why = topologies.map(({ mover }) => mover.waitsFor).join(' | ');
+    const why = running().map(({ manager: { current }, mover }) => `${current?.epoch} ${current?.change?.stage ?? JSON.stringify(current?.queued)} ${mover.waitsFor}`).join(' | ');
     problems.push(`a change of the topology does not end: ${why}`);
   }
 
@@ -85,6 +91,21 @@ export class Moves {
       );
       return setPaused(operator(startChange(found, { plan, to, lost: [] })), true);
     });
+  }
+
+  /** Starts a move to the first `count` replicas, unless a change is in progress. It may fail. */
+  async grow(count: number): Promise<void> {
+    const plan = `plan ${++this.#plans}`;
+    const to = this.#world.servers.slice(0, count).map(({ id, replica: { region } }) => ({ id, region }));
+    const grown: Modify = (found) =>
+      found.change || found.members.length >= count ? undefined : startChange(found, { plan, to, lost: [] });
+    await this.#managers[0]?.change(grown).catch(() => undefined);
+  }
+
+  /** Replaces a keyspace's ranges, and waits until its keys have moved. */
+  async recut(keyspace: Keyspace, ranges: readonly KeyRange[]): Promise<void> {
+    await this.#announce((found) => (found.change ? undefined : withRanges(found, keyspace, ranges)));
+    await this.settle();
   }
 
   /** Resumes the move, and pauses it again before the work of `stage` begins. The stage `undefined` is its end. */

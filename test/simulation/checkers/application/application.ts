@@ -1,6 +1,7 @@
 import { checkCascades } from './cascades.ts';
 import { server, type ApplicationHistory } from './history.ts';
 import { Model } from './model.ts';
+import { checkPages } from './pages.ts';
 import { checkSecrecy } from './secrecy.ts';
 import { checkValidity, checkVisibility } from './values.ts';
 
@@ -10,6 +11,7 @@ export const applicationCheckers: Readonly<Record<string, (model: Model) => read
   'acknowledged writes are visible': checkVisibility,
   'children follow their parents': checkCascades,
   'nothing hidden is shown': checkSecrecy,
+  'open pages stay live': checkPages,
 };
 
 export function checkApplication(history: ApplicationHistory): readonly string[] {

@@ -70,11 +70,22 @@ export interface Audit {
   readonly records: ReadonlyMap<Subject, Fields | null>;
 }
 
+/** A subscription to a record that only gains labels. */
+export interface Page {
+  readonly subject: Subject;
+  readonly via: string;
+  /** `type` is the event's type name, or "error". */
+  readonly events: { readonly type: string; readonly at: number; readonly record?: Fields }[];
+  /** When it was closed, after enough time for every event. Undefined if its gateway died first. */
+  end: number | undefined;
+}
+
 export interface ApplicationHistory {
   readonly hasRegions: boolean;
   /** By serial number. */
   readonly subjects: Map<number, Subject>;
   readonly audits: Audit[];
+  readonly pages: Page[];
   /** Descriptions of records that a gateway reported as invalid, or that no client created. */
   readonly misfits: string[];
   /** The time from which every gateway has known that a field is removed, by the field's name. */
@@ -86,7 +97,7 @@ export interface ApplicationHistory {
 export function newHistory(options: { hasRegions: boolean }): ApplicationHistory {
   return {
     ...{ ...options, mayLoseDisks: false },
-    ...{ subjects: new Map(), audits: [], misfits: [], removedFields: new Map() },
+    ...{ subjects: new Map(), audits: [], pages: [], misfits: [], removedFields: new Map() },
   };
 }
 

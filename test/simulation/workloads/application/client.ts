@@ -108,16 +108,22 @@ export class Client {
   }
 
   /** Returns a function that ends the subscription. */
-  subscribe(user: string, subject: Subject, via: keyof typeof subscriptions): () => void {
+  subscribe(
+    user: string,
+    subject: Subject,
+    via: keyof typeof subscriptions,
+    { gateway = this.#anyGateway(), onEvent }: { gateway?: number; onEvent?: (type: string, records: readonly Fields[]) => void } = {},
+  ): () => void {
     const { request: requestFor, recordsIn } = subscriptions[via];
-    const request = { user, gateway: this.#anyGateway(), ...requestFor(targetOf(subject)) };
+    const request = { user, gateway, ...requestFor(targetOf(subject)) };
     const start = this.driver.tick();
     return this.driver.subscribe(request, ({ data, errors = [] }) => {
       for (const error of errors) this.#classify(request, error);
       // An event can be late, so it promises no more than a read at ONE.
       const view = { user, level: 'ONE', via, start, end: this.driver.tick() } as const;
-      for (const record of data?.result ? recordsIn(data.result) : [])
-        if (record) this.observe(record, view);
+      const records = data?.result ? recordsIn(data.result).filter(Boolean) : [];
+      for (const record of records) this.observe(record, view);
+      onEvent?.(data?.result?.__typename ?? 'error', records);
     });
   }
 

@@ -98,7 +98,7 @@ export const subscriptions = {
       const { model } = target;
       const { field, args, id } = siblingsOf(target, 'Changed');
       return {
-        document: `subscription ($id: ID!) { result: ${field}(${args}) { ... on ${model}Changed { record: ${one(model)} ${selection(model)} } } }`,
+        document: `subscription ($id: ID!) { result: ${field}(${args}) { __typename ... on ${model}Changed { record: ${one(model)} ${selection(model)} } } }`,
         variables: { id },
       };
     },
@@ -106,7 +106,7 @@ export const subscriptions = {
   },
   'generic subscription': {
     request: ({ model, id }) => ({
-      document: `subscription ($model: String!, $id: String!) { result: changes(keyspace: $model, key: $id, snapshot: true) { ... on EntryChanged { entry { ${entry} } } } }`,
+      document: `subscription ($model: String!, $id: String!) { result: changes(keyspace: $model, key: $id, snapshot: true) { __typename ... on EntryChanged { entry { ${entry} } } } }`,
       variables: { model, id },
     }),
     recordsIn: (event) => [event.entry && fromEntry(event.entry)],

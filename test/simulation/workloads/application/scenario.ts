@@ -9,6 +9,7 @@ import {
 import type { Scenario } from '../../scenario.ts';
 import { AntiEntropy } from '../../world/anti-entropy.ts';
 import type { Gateway } from '../../world/gateway.ts';
+import { Moves } from '../../world/moves.ts';
 import { Nemesis, type Faults } from '../../world/nemesis.ts';
 import type { World } from '../../world/world.ts';
 import { geographyOf, initialCopies } from '../regions/geography.ts';
@@ -39,7 +40,7 @@ interface Run {
 const runs = new WeakMap<World, Run>();
 
 /** Each combination of these occurs within 20 successive seeds. */
-function traitsOf(seed: number) {
+export function traitsOf(seed: number) {
   return {
     minimumWriteLevel: seed % 2 === 0 ? 'QUORUM' : 'ONE',
     hasRegions: seed % 5 === 0,
@@ -66,8 +67,8 @@ export const application: Scenario = {
   withoutAntiEntropy: true,
   setup,
   async clients(world) {
-    const { app, team } = runs.get(world)!;
-    await withFaults(world, [work(team, stepsPerPhase), pushSoon(app, 'withRank')]);
+    const app = applicationOf(world);
+    await firstPhase(world);
     for (const episode of [crossRetries, strandMove, raceCascade]) {
       await recover(world);
       if (world.admit()) await episode(app, world);
@@ -75,18 +76,7 @@ export const application: Scenario = {
     await recover(world);
     await app.insistOnPush('withoutDraft');
   },
-  async afterwards(world) {
-    const run = runs.get(world)!;
-    const { app } = run;
-    app.confirmRemoval();
-    await readInEveryWay(app, run.keepsake);
-    run.purged = await purgeTombstones(world, app);
-    const next = new Team(app);
-    await next.fill(1);
-    await withFaults(world, [work(next, stepsPerPhase), restore(run)]);
-    await recover(world);
-    await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
-  },
+  afterwards: (world) => secondPhase(world),
   check(world) {
     const { app, purged } = runs.get(world)!;
     const idle = [...activityOf(app.history), ['purges', purged]].filter(
@@ -96,10 +86,10 @@ export const application: Scenario = {
   },
 };
 
-async function setup(world: World): Promise<void> {
+export async function setup(world: World, { isScaled = false } = {}): Promise<void> {
   const { minimumWriteLevel, hasRegions, losesDisks } = traitsOf(world.options.seed);
   const app = new Application(new SimulatedDriver(world), world.randomFor('application'), {
-    ...{ minimumWriteLevel, hasRegions, draftField: 'draft' },
+    ...{ minimumWriteLevel, hasRegions, isScaled, draftField: 'draft' },
     regions: hasRegions ? initialCopies(world).regions : undefined,
   });
   app.history.mayLoseDisks = losesDisks;
@@ -115,6 +105,28 @@ async function setup(world: World): Promise<void> {
     if (record) backup.set(subject, record);
   }
   runs.set(world, { app, team, backup, purged: 0, keepsake: (await addKeepsake(app))! });
+}
+
+/** Starts further activities that run during a phase's faults. */
+type Alongside = () => readonly Promise<unknown>[];
+
+export function firstPhase(world: World, alongside: Alongside = () => []): Promise<void> {
+  const { app, team } = runs.get(world)!;
+  return withFaults(world, [work(team, stepsPerPhase), pushSoon(app, 'withRank'), ...alongside()]);
+}
+
+export async function secondPhase(world: World, alongside: Alongside = () => []): Promise<void> {
+  const run = runs.get(world)!;
+  const { app } = run;
+  app.confirmRemoval();
+  await readInEveryWay(app, run.keepsake);
+  run.purged = await purgeTombstones(world, app);
+  const next = new Team(app);
+  await next.fill(1);
+  await withFaults(world, [work(next, stepsPerPhase), restore(run), ...alongside()]);
+  await new Moves(world).settle();
+  await recover(world);
+  await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
 }
 
 export const applicationOf = (world: World): Application => runs.get(world)!.app;
@@ -136,7 +148,7 @@ async function withFaults(world: World, activities: readonly Promise<unknown>[])
 }
 
 /** Waits until every gateway can read from every replica, so that the next fault is the only one. */
-async function recover(world: World): Promise<void> {
+export async function recover(world: World): Promise<void> {
   const readsAll = (gateway: Gateway): Promise<boolean> =>
     gateway
       .ask((store) => store.get({ tenant }, { keyspace: 'Board', key: 'any' }, { level: 'ALL' }))

@@ -7,6 +7,8 @@ export interface SchemaOptions {
   readonly regions?: readonly RegionCopies[] | undefined;
   /** The name of the field of a task that the last push removes. */
   readonly draftField: string;
+  /** Partitions the comments by task, and lets each push change the partitioners of tasks and pins. */
+  readonly isScaled?: boolean;
 }
 
 /** The schemas of a run, in the order of their pushes. */
@@ -47,34 +49,36 @@ function memberRules(boardOf: (record: string) => string): string {
  * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
  */
 export function schemaAt(stage: Stage, options: SchemaOptions): string {
-  const { minimumWriteLevel, regions, draftField } = options;
+  const { minimumWriteLevel, regions, draftField, isScaled } = options;
   const copies = regions?.map(({ region, copies }) => `{ region: "${region}", copies: ${copies} }`);
   const placement = copies ? `, regions: [${copies.join(', ')}]` : '';
-  const model = `@model(minimumWriteLevel: ${minimumWriteLevel}${placement}) ${ownerRule}`;
+  const model = (scaling = '') =>
+    `@model(minimumWriteLevel: ${minimumWriteLevel}${placement} ${isScaled ? scaling : ''}) ${ownerRule}`;
+  const partitioner = (isHashed: boolean) => `partitioner: ${isHashed ? 'CONSISTENT_HASH' : 'RANGE'}`;
   const onBoard = `${memberRules((record) => `${record}.boardId`)}
     @index(name: "byBoard", fields: ["boardId"])`;
   return `
-    type Board ${model}
+    type Board ${model()}
       @allow(to: [CREATE], when: "has(auth.sub)")
       @allow(to: [READ], when: "auth.sub in value.members") {
       ${commonFields}
       members: [ID!]! @set
     }
-    type Task ${model} ${onBoard} {
+    type Task ${model(partitioner(stage === 'withRank'))} ${onBoard} {
       ${commonFields}
       ${stage === 'first' ? '' : 'rank: Int! @default(value: 1)'}
       ${stage === 'withoutDraft' ? '' : `${draftField}: String`}
       boardId: ID!
       board: Board @belongsTo(field: "boardId", onDelete: CASCADE)
     }
-    type Comment ${model}
+    type Comment ${model('partitionBy: "taskId"')}
       ${memberRules((record) => `get('Task', ${record}.taskId).boardId`)}
       @index(name: "byTask", fields: ["taskId"]) {
       ${commonFields}
       taskId: ID! @immutable
       task: Task @belongsTo(field: "taskId", onDelete: CASCADE)
     }
-    type Pin ${model} ${onBoard} {
+    type Pin ${model(partitioner(stage !== 'withRank'))} ${onBoard} {
       ${commonFields}
       boardId: ID
       board: Board @belongsTo(field: "boardId", onDelete: SET_NULL)

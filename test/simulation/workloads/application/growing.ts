@@ -1,0 +1,81 @@
+import type { Keyspace } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import { leftovers } from '../../final-state.ts';
+import type { Scenario } from '../../scenario.ts';
+import { Cuts } from '../../world/cuts.ts';
+import { Moves } from '../../world/moves.ts';
+import type { World } from '../../world/world.ts';
+import { crossingMs } from '../regions/geography.ts';
+import { crossRetries, raceCascade, strandMove } from './episodes.ts';
+import { OpenPages } from './pages.ts';
+import { application, applicationOf, firstPhase, recover, secondPhase, setup, traitsOf } from './scenario.ts';
+
+const cutsEveryMs = 400;
+const editsPerPhase = 12;
+
+const twoRegions = {
+  replicas: 7,
+  initialMembers: 5,
+  regions: {
+    replicas: ['eu', 'eu', 'eu', 'us', 'us', 'eu', 'us'],
+    gateways: ['eu', 'us', 'eu'],
+    crossingMs,
+  },
+};
+
+/** The application on a cluster that grows, while its models split, move and change their partitioners. */
+export const applicationGrowing: Scenario = {
+  ...application,
+  name: 'application-growing',
+  guarantee: `${application.guarantee}, while its cluster grows and its models move`,
+  checker: `${application.checker}; open pages stay live`,
+  setting: { ...application.setting, replicas: 6, initialMembers: 3, requestMs: 900 },
+  vary: (seed) => (traitsOf(seed).hasRegions ? twoRegions : {}),
+  setup: (world) => setup(world, { isScaled: true }),
+  async clients(world) {
+    const app = applicationOf(world);
+    const moves = new Moves(world);
+    const pages = new OpenPages(app, world);
+    await pages.open();
+    await moves.grow(world.servers.length - app.pick([0, 1]));
+    if (app.chance(0.5)) await moves.settle();
+    await firstPhase(world, () => [whileCutting(world, pages.edit(editsPerPhase))]);
+    await moves.settle();
+    await recover(world);
+    // The operator may have canceled the growth.
+    await moves.grow(world.servers.length - 1);
+    await moves.settle();
+    await pages.close();
+    if (world.admit()) await app.pick([crossRetries, strandMove, raceCascade])(app, world);
+    await recover(world);
+    await app.insistOnPush('withoutDraft');
+  },
+  async afterwards(world) {
+    const pages = new OpenPages(applicationOf(world), world);
+    await pages.open();
+    await secondPhase(world, () => [
+      new Moves(world).grow(world.servers.length),
+      whileCutting(world, pages.edit(editsPerPhase)),
+    ]);
+    await pages.close();
+  },
+  check(world) {
+    const { topology } = world.gateways[0]!.assembled.cluster;
+    const hasGrown = topology.members.length > world.options.initialMembers!;
+    return [
+      ...application.check(world),
+      ...world.keyspaces.flatMap((keyspace) => leftovers(world, keyspace, true)),
+      ...(hasGrown && topology.ranges ? [] : ['too few moves']),
+    ];
+  },
+};
+
+/** Splits the models at the IDs of their records, and moves them, until `work` has finished. */
+async function whileCutting(world: World, work: Promise<void>): Promise<void> {
+  const { subjects } = applicationOf(world).history;
+  const idsOf = ({ name }: Keyspace): string[] =>
+    [...subjects.values()].flatMap(({ model, id }) => (model === name && id ? id : []));
+  const cuts = new Cuts(world, idsOf);
+  void cuts.run(cutsEveryMs);
+  await work;
+  cuts.stop();
+}
