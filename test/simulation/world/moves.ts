@@ -8,7 +8,7 @@ import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts'
 import type { KeyRange } from '../../../src/replication/placement/key-range.ts';
 import type { Random } from '../../../src/base/runtime/random.ts';
 import { freeSeat } from '../../../src/data/topology/plan.ts';
-import { withRanges } from '../../../src/data/topology/range-edits.ts';
+import { withAllRanges } from '../../../src/data/topology/range-edits.ts';
 import {
   startChange,
   cancelChange,
@@ -76,7 +76,7 @@ export class Moves {
       const isBusy = topologies.some(({ manager: { current } }) => current?.change ?? current?.queued);
       if (epochs.size === 1 && !isBusy) return;
     }
-    const why = running().map(({ manager: { current }, mover }) => `${current?.epoch} ${current?.change?.stage ?? JSON.stringify(current?.queued)} ${mover.waitsFor}`).join(' | ');
+    const why = running().map(({ mover }) => mover.waitsFor).join(' | ');
     problems.push(`a change of the topology does not end: ${why}`);
   }
 
@@ -93,19 +93,18 @@ export class Moves {
     });
   }
 
-  /** Starts a move to the first `count` replicas, unless a change is in progress. It may fail. */
+  /** Starts a move to the first `count` replicas, unless they are members. Call it while no fault or change is active. */
   async grow(count: number): Promise<void> {
     const plan = `plan ${++this.#plans}`;
-    const to = this.#world.servers.slice(0, count).map(({ id, replica: { region } }) => ({ id, region }));
-    const grown: Modify = (found) =>
-      found.change || found.members.length >= count ? undefined : startChange(found, { plan, to, lost: [] });
-    await this.#managers[0]?.change(grown).catch(() => undefined);
+    const to = this.#world.servers.slice(0, count).map(({ id, replica: { region } }) => ({ id, ...(region && { region }) }));
+    await this.#announce((found) =>
+      found.change || found.members.length >= count ? undefined : startChange(found, { plan, to, lost: [] }),
+    );
   }
 
-  /** Replaces a keyspace's ranges, and waits until its keys have moved. */
-  async recut(keyspace: Keyspace, ranges: readonly KeyRange[]): Promise<void> {
-    await this.#announce((found) => (found.change ? undefined : withRanges(found, keyspace, ranges)));
-    await this.settle();
+  /** Like `grow`, but replaces the ranges of keyspaces. */
+  async recut(edits: readonly (readonly [Keyspace, readonly KeyRange[]])[]): Promise<void> {
+    await this.#announce((found) => (found.change ? undefined : withAllRanges(found, edits)));
   }
 
   /** Resumes the move, and pauses it again before the work of `stage` begins. The stage `undefined` is its end. */

@@ -1,4 +1,5 @@
 import type { Keyspace } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
+import { rangesOfSplitKeys, type KeyRange } from '../../../../src/replication/placement/key-range.ts';
 import { leftovers } from '../../final-state.ts';
 import type { Scenario } from '../../scenario.ts';
 import { Cuts } from '../../world/cuts.ts';
@@ -37,8 +38,8 @@ export const applicationGrowing: Scenario = {
     const pages = new OpenPages(app, world);
     await pages.open();
     await moves.grow(world.servers.length - app.pick([0, 1]));
-    if (app.chance(0.5)) await moves.settle();
-    await firstPhase(world, () => [whileCutting(world, pages.edit(editsPerPhase))]);
+    if (app.chance(0.5)) await moves.settle().then(() => scatter(world));
+    await firstPhase(world, [whileCutting(world, pages.edit(editsPerPhase))]);
     await moves.settle();
     await recover(world);
     // The operator may have canceled the growth.
@@ -48,14 +49,15 @@ export const applicationGrowing: Scenario = {
     if (world.admit()) await app.pick([crossRetries, strandMove, raceCascade])(app, world);
     await recover(world);
     await app.insistOnPush('withoutDraft');
+    await moves.settle();
   },
   async afterwards(world) {
     const pages = new OpenPages(applicationOf(world), world);
     await pages.open();
-    await secondPhase(world, () => [
-      new Moves(world).grow(world.servers.length),
-      whileCutting(world, pages.edit(editsPerPhase)),
-    ]);
+    await secondPhase(world, {
+      before: () => scatter(world),
+      alongside: () => [whileCutting(world, pages.edit(editsPerPhase))],
+    });
     await pages.close();
   },
   check(world) {
@@ -69,12 +71,26 @@ export const applicationGrowing: Scenario = {
   },
 };
 
-/** Splits the models at the IDs of their records, and moves them, until `work` has finished. */
-async function whileCutting(world: World, work: Promise<void>): Promise<void> {
+function idsOf(world: World, { name }: Keyspace): string[] {
   const { subjects } = applicationOf(world).history;
-  const idsOf = ({ name }: Keyspace): string[] =>
-    [...subjects.values()].flatMap(({ model, id }) => (model === name && id ? id : []));
-  const cuts = new Cuts(world, idsOf);
+  return [...subjects.values()].flatMap(({ model, id }) => (model === name && id ? id : []));
+}
+
+/** Starts one change that splits and moves every model, or hashes it. */
+function scatter(world: World): Promise<void> {
+  const app = applicationOf(world);
+  const recut = (keyspace: Keyspace): readonly KeyRange[] => {
+    if (!keyspace.model?.partitionBy && app.chance(0.25)) return [];
+    const splitKeys = idsOf(world, keyspace).filter(() => app.chance(0.3));
+    return rangesOfSplitKeys(splitKeys, String(app.random.next()));
+  };
+  const models = world.keyspaces.filter(({ model }) => model);
+  return new Moves(world).recut(models.map((keyspace) => [keyspace, recut(keyspace)]));
+}
+
+/** Makes further changes, and pauses or cancels some, until `work` has finished. */
+async function whileCutting(world: World, work: Promise<void>): Promise<void> {
+  const cuts = new Cuts(world, (keyspace) => idsOf(world, keyspace));
   void cuts.run(cutsEveryMs);
   await work;
   cuts.stop();

@@ -107,15 +107,16 @@ export async function setup(world: World, { isScaled = false } = {}): Promise<vo
   runs.set(world, { app, team, backup, purged: 0, keepsake: (await addKeepsake(app))! });
 }
 
-/** Starts further activities that run during a phase's faults. */
-type Alongside = () => readonly Promise<unknown>[];
-
-export function firstPhase(world: World, alongside: Alongside = () => []): Promise<void> {
+export function firstPhase(world: World, alongside: readonly Promise<unknown>[] = []): Promise<void> {
   const { app, team } = runs.get(world)!;
-  return withFaults(world, [work(team, stepsPerPhase), pushSoon(app, 'withRank'), ...alongside()]);
+  return withFaults(world, [work(team, stepsPerPhase), pushSoon(app, 'withRank'), ...alongside]);
 }
 
-export async function secondPhase(world: World, alongside: Alongside = () => []): Promise<void> {
+/** `before` runs just before the faults start, and `alongside` starts further activities. */
+export async function secondPhase(
+  world: World,
+  { before = async () => undefined, alongside = (): Promise<unknown>[] => [] } = {},
+): Promise<void> {
   const run = runs.get(world)!;
   const { app } = run;
   app.confirmRemoval();
@@ -123,6 +124,7 @@ export async function secondPhase(world: World, alongside: Alongside = () => [])
   run.purged = await purgeTombstones(world, app);
   const next = new Team(app);
   await next.fill(1);
+  await before();
   await withFaults(world, [work(next, stepsPerPhase), restore(run), ...alongside()]);
   await new Moves(world).settle();
   await recover(world);
