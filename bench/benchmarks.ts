@@ -43,6 +43,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: 'The latency of each level, in one region and in two',
     options: '[--round-trip-ms 80] [--requests 40] [--warm-up 3000]',
   },
+  scale: {
+    summary: 'Statements, records and replicas per request, as a cluster grows',
+    options: '[--replicas 3,12,48] [--tenants 1000] [--checkout DIRECTORY]',
+  },
   topology: {
     summary: 'The duration of a data move, and latency during it',
     options:
