@@ -1,3 +1,4 @@
+import type { Topology } from '../../replication/placement/membership.ts';
 import { majority } from '../../replication/placement/quorum.ts';
 import type { RepairKeyspace } from '../../replication/repair/anti-entropy/repair-keyspace.ts';
 import type { Barrier, CellSource, SnapshotPosition } from '../../replication/replica/barrier.ts';
@@ -48,6 +49,11 @@ export class Cut {
   close(): void {
     for (const { barrier } of this.#parts) barrier.close();
   }
+}
+
+/** In FILL, the old replicas still have a majority of every write, so a cut does without the new ones. */
+export function topologyOfCut(topology: Topology): Topology {
+  return topology.move?.stage === 'FILL' ? { ...topology, move: undefined } : topology;
 }
 
 /** `computeCoverage` counts only the old replicas of each region during a move, so this also counts all of them. */

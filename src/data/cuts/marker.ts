@@ -31,8 +31,6 @@ export class Marker {
   /** Pauses writes briefly, and stores that moment. Throws if too few replicas take part. */
   async take(reason: string): Promise<Mark> {
     const { coordinator, cluster, marks, cutOptions } = this.#deps;
-    if (cluster.topology.move)
-      throw new Error('Cannot take a mark while data moves, because moves are not logged.');
     // A replay checks the coverage of the keyspaces that it reads.
     const options = { ...cutOptions, keyspaces: cluster.systemKeyspaces };
     const result = await takeCut({ ...coordinator, cluster }, options);
@@ -48,7 +46,7 @@ export class Marker {
     const { clock, log, gatewayId } = this.#deps.coordinator;
     const lease = this.#lease('marks', gatewayId, 2 * everyMs);
     return repeat({ clock, log, name: 'marks', everyMs, isSteady: true }, async () => {
-      if (!this.#deps.cluster.topology.move && (await lease.acquire())) await this.take('periodic');
+      if (await lease.acquire()) await this.take('periodic');
     });
   }
 

@@ -6,7 +6,7 @@ import { backoffMs } from '../../base/runtime/backoff.ts';
 import { deadlineIn } from '../../base/runtime/deadline.ts';
 import { Cluster } from '../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
-import { coversMajorities, Cut, type CutPart } from './cut.ts';
+import { coversMajorities, Cut, topologyOfCut, type CutPart } from './cut.ts';
 
 export interface CutDeps extends Pick<Deps, 'clock' | 'random'> {
   readonly cluster: Cluster;
@@ -65,7 +65,7 @@ class CutAttempt {
   constructor(deps: CutDeps, options: CutOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.#cluster = new Cluster(deps.cluster.topology, deps.cluster.replicas);
+    this.#cluster = new Cluster(topologyOfCut(deps.cluster.topology), deps.cluster.replicas);
     this.#members = deps.cluster.members;
   }
 

@@ -5,7 +5,7 @@ import { typeNameOf } from '../../../data/models/names.ts';
 import type { Topology } from '../../../replication/placement/membership.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
 import type { GuardedReplica } from '../../../replication/replica/guard/guarded-replica.ts';
-import type { Replica } from '../../../replication/replica/replica.ts';
+import { StaleTopologyError, type Replica } from '../../../replication/replica/replica.ts';
 import { usesNewerConditions } from '../../../data/rules/compile.ts';
 import { computeCoverage, type Coverage } from '../../../data/cuts/coverage.ts';
 import type { Cut } from '../../../data/cuts/cut.ts';
@@ -125,7 +125,8 @@ export async function backupCommand(
     const selection = await withLiveNames(parseSelection(flags), deployment.assembled);
     const isWanted = (keyspace: Keyspace): boolean => isSelected(selection, keyspace);
     const past =
-      time && (await openPastCut(time, { databases, deployment, timeoutMs, isWanted }, ctx));
+      time &&
+      (await openPastCut(time, { databases, deployment, timeoutMs, selection, isWanted }, ctx));
     return await writeBackup(first, { deployment, selection, json, past }, ctx);
   } finally {
     await deployment.assembled.close();
@@ -274,7 +275,10 @@ export async function* backupRecords(
     }
     const { keyspaces, records } = contents;
     checkSelected(keyspaces);
-    yield createHeader(startedAt, contentsOf(keyspaces, records, assembled.cluster));
+    yield createHeader(
+      startedAt,
+      contentsOf(keyspaces, records, (reader?.cut ?? assembled).cluster),
+    );
     yield* records;
     let cells = 0;
     // A keyspace of the live metadata may be newer than the cut.
@@ -302,9 +306,7 @@ async function describeState(
   if (!(opened instanceof MomentReader)) return { moment: { reason: opened.reason } };
   if (uncovered) return { moment: { reason: `too few replicas had a snapshot of ${uncovered}` } };
   const { moment } = opened;
-  // A base lists all metadata, which a backup of one tenant must not reveal.
-  const isBase = 'at' in moment && (selection.tenant ?? selection.keyspace) === undefined;
-  const base = isBase ? await opened.base.finish(keyspaces) : undefined;
+  const base = 'at' in moment ? await opened.base.finish(keyspaces, selection) : undefined;
   return base ? { moment, base } : { moment };
 }
 
@@ -364,7 +366,7 @@ async function* keyspaceRecords(
   { assembled, reader, onCell, onUncovered }: KeyspaceOptions,
 ): AsyncGenerator<BackupRecord, number, void> {
   const { tenant, name } = keyspace;
-  const settings = currentSettings(keyspace, assembled.cluster.topology);
+  const settings = currentSettings(keyspace, (reader?.cut ?? assembled).cluster.topology);
   const indexes = indexesOf(keyspace);
   yield { keyspace: { tenant, name, settings, ...(indexes.length > 0 && { indexes }) } };
   let cells = 0;
@@ -386,17 +388,38 @@ async function* keyspaceRecords(
     return cells;
   }
   onUncovered(`${tenantNameOf(tenant)}/${name}`);
-  const live = await openLiveScan(keyspace, assembled, after);
-  yield* toRecords(live.cells);
-  yield { keyspaceEnd: { cells, coverage: live.coverage() } };
-  return cells;
+  const unresolved = new Map<string, readonly string[]>();
+  for (;;) {
+    const { epoch } = assembled.cluster.topology;
+    const hasMoved = async (): Promise<boolean> => {
+      await assembled.cluster.refresh();
+      return assembled.cluster.topology.epoch !== epoch;
+    };
+    const live = await openLiveScan(keyspace, assembled, { after, unresolved });
+    try {
+      yield* toRecords(live.cells);
+    } catch (error) {
+      if (error instanceof StaleTopologyError && (await hasMoved())) continue;
+      throw error;
+    }
+    // Fences do not stop a listing, which ends early on replicas that a move has emptied.
+    if (await hasMoved()) continue;
+    yield { keyspaceEnd: { cells, coverage: live.coverage() } };
+    return cells;
+  }
+}
+
+interface LiveProgress {
+  readonly after: string | undefined;
+  /** The keys whose transaction's outcome is unknown, with the replicas that were missing. The scan adds to it. */
+  readonly unresolved: Map<string, readonly string[]>;
 }
 
 /** Reads the keys behind `after` from the available replicas, each at another time. Throws without a majority. */
 async function openLiveScan(
   keyspace: Keyspace,
   assembled: AssembledStore,
-  after: string | undefined,
+  { after, unresolved }: LiveProgress,
 ): Promise<{ cells: AsyncIterable<KeyedCell>; coverage(): Coverage }> {
   const {
     cluster,
@@ -405,9 +428,9 @@ async function openLiveScan(
   const { members } = cluster;
   const view = cluster.repairView(keyspace);
   const replicas = new Set<Replica>(members.filter(({ votes }) => votes));
-  const unresolved = new Map<number, readonly string[]>();
   const checkedCoverage = (): Coverage => {
-    const coverage = computeCoverage(view, replicas, unresolved);
+    const partitions = [...unresolved].map(([key, ids]) => [view.partitionOf(key), ids] as const);
+    const coverage = computeCoverage(view, replicas, new Map(partitions));
     if (coverage.incompletePartitions === 0 || replicas.size >= majority(members.length))
       return coverage;
     const unavailable = members.filter((member) => !replicas.has(member));
@@ -421,7 +444,7 @@ async function openLiveScan(
   checkedCoverage();
   await fillTokens(replicas, clock);
   const onUnresolved = (key: string, missing: readonly string[]): void =>
-    void unresolved.set(view.partitionOf(key), missing);
+    void unresolved.set(key, missing);
   const scanned = scanCells(view, { replicas, clock, after });
   const cells = committedCells(scanned, { assembled, keyspace, onUnresolved });
   return { cells, coverage: checkedCoverage };

@@ -31,8 +31,8 @@ export async function marksCommand(
       subcommand === 'take'
         ? [await deployment.marker.take('manual')]
         : await deployment.marks.list();
-    const sources = sourcesOf(databases, ctx, timeoutMs);
-    const reach = base && (await Reach.check({ base: base.position, marks, cluster, sources }));
+    const sources = sourcesOf(databases, deployment.assembled.deps.clock, timeoutMs);
+    const reach = base && (await Reach.check({ base, marks, cluster, sources }));
     const rows = marks.map((mark) => ({
       at: formatTime(mark.atMs),
       reason: mark.reason,

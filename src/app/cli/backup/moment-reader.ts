@@ -42,6 +42,8 @@ export class MomentReader {
   /** Pauses writes briefly. The caller must close the reader's cut. */
   static async open(assembled: AssembledStore): Promise<MomentReader | { reason: string }> {
     const { cluster, deps } = assembled;
+    // A command does not follow the topology, and a cut in a fenced epoch would pause writes in vain.
+    await cluster.refresh();
     // A snapshot cannot list rows without a token, and cannot give them one.
     const filled = new Set(cluster.replicas.filter(({ votes }) => votes));
     await fillTokens(filled, deps.clock);

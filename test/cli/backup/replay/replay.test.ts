@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { restoreRecords } from '../../../../src/app/cli/backup/restore.ts';
+import { ReplicaError } from '../../../../src/replication/replica/replica.ts';
 import { connect } from '../../../graphql/models/push/support.ts';
 import { unsweptBank } from '../../../service/transactions/storage-support.ts';
 import { put, stall } from '../../../service/transactions/support.ts';
@@ -23,7 +24,7 @@ async function openShop(settings = {}, site = openSite()) {
     delete: (key) => run(bench.store.delete(me, { keyspace: 'carts', key }, all)),
     backUp: (selection) => run(site.backUp(selection)),
     mark: () => run(site.mark()),
-    at: (base, { atMs }) => run(site.backUpAt(base, atMs)),
+    at: (base, { atMs }, selection) => run(site.backUpAt(base, atMs, { selection })),
   };
 }
 
@@ -103,14 +104,77 @@ describe.each(['prepared', 'committed'])('a transaction that is %s in the base',
   });
 });
 
-test('a commit from before the base counts if the base lacks its record', async () => {
-  const bank = await unsweptBank();
-  const shop = await openShop({}, openSite(bank.bench));
-  await stall(bank, 'committed');
-  const base = await shop.backUp();
-  const kept = base.at(-1).end.base;
-  kept.cells = kept.cells.filter(({ storageName }) => storageName !== 'transactions');
-  expect(valuesIn(await shop.at(base, await shop.mark())).accounts).toEqual({ ada: 70, bob: 130 });
+describe('a commit from before the base, which lacks its record,', () => {
+  async function committed() {
+    const bank = await unsweptBank();
+    const shop = await openShop({}, openSite(bank.bench));
+    await stall(bank, 'committed');
+    const base = await shop.backUp();
+    const kept = base.at(-1).end.base;
+    kept.cells = kept.cells.filter(({ storageName }) => storageName !== 'transactions');
+    return { shop, base, mark: await shop.mark(), positions: kept.position.replicas };
+  }
+
+  test('counts', async () => {
+    const { shop, base, mark } = await committed();
+    expect(valuesIn(await shop.at(base, mark)).accounts).toEqual({ ada: 70, bob: 130 });
+  });
+
+  test('is refused if the logs fail to supply the record', async () => {
+    const { shop, base, mark } = await committed();
+    for (const log of shop.sources) {
+      const { scan } = log;
+      log.scan = (window, onRow) =>
+        typeof window.from === 'number'
+          ? Promise.reject(new ReplicaError('TIMEOUT', 'too slow', false))
+          : scan(window, onRow);
+    }
+    await expect(shop.at(base, mark)).rejects.toThrow('replica-1 (it is unavailable: too slow)');
+  });
+
+  test('is refused if the record has been trimmed', async () => {
+    const { shop, base, mark, positions } = await committed();
+    for (const log of shop.sources) log.trimmed = Number(positions[log.id].seen);
+    await expect(shop.at(base, mark)).rejects.toThrow('Cannot tell whether a transaction');
+  });
+});
+
+test.each([
+  [{ tenant: me.tenant }, { carts: { a: 1, b: 2 }, later: { c: 3 }, orders: {} }],
+  [{ keyspace: 'carts' }, { carts: { a: 1, b: 2 } }],
+])(
+  'a base of %j leads to the same selection, and reveals no other tenant',
+  async (selection, values) => {
+    const shop = await openShop();
+    const { bench } = shop;
+    const blank = { generation: 1, version: 1, createdAtMs: 5, isDropped: false, left: [] };
+    for (const tenant of [me.tenant, 'rival']) {
+      await bench.run(shop.tenants.change(tenant, () => ({ ...blank, quota: {}, apiKeys: [] })));
+      await bench.run(bench.store.createKeyspace({ tenant }, 'orders', {}));
+    }
+    await shop.put('a', 1);
+    const base = await shop.backUp(selection);
+    await bench.keyspace('later');
+    await shop.put('b', 2);
+    await shop.put('c', 3, 'later');
+    const mark = await shop.mark();
+    const expected = await shop.backUp(selection);
+    await shop.put('a', 4);
+    const records = await shop.at(base, mark, selection);
+    expect(valuesIn(records)).toEqual(values);
+    expect(records.slice(1, -1)).toEqual(expected.slice(1, -1));
+    expect(JSON.stringify([base, records])).not.toContain('rival');
+    // Older releases would take these members for the base of a whole cluster.
+    expect(base.at(-1).end.base).not.toHaveProperty('position');
+  },
+);
+
+test('a base of one keyspace is refused for a tenant that it lacks', async () => {
+  const shop = await openShop();
+  const selection = { keyspace: 'carts' };
+  const base = await shop.backUp(selection);
+  await shop.bench.run(shop.bench.store.createKeyspace({ tenant: 'rival' }, 'carts', {}));
+  await expect(shop.at(base, await shop.mark(), selection)).rejects.toThrow('lacks rival/carts');
 });
 
 describe.each(['SIBLINGS', 'LAST_WRITE_WINS'])('a purged tombstone (%s)', (conflicts) => {
@@ -164,10 +228,13 @@ describe('a time that cannot be reached', () => {
       },
       /replica-1 \(its change log.*replica-2 \(it was replaced/,
     ],
-    'a changed epoch': [
-      ({ shop: { assembled } }) =>
-        assembled.cluster.adopt({ ...assembled.cluster.topology, epoch: 2 }),
-      /from epoch 1 to 2/,
+    'an epoch that the logs lack': [
+      async ({ shop }) => {
+        const { cluster } = shop.assembled;
+        cluster.adopt({ ...cluster.topology, epoch: 2 });
+        return { at: await shop.mark() };
+      },
+      /lack a topology between the base \(epoch 1\) and the mark \(epoch 2\)/,
     ],
     'another cluster': [
       ({ base }) => {
@@ -180,9 +247,9 @@ describe('a time that cannot be reached', () => {
       ({ base }) => ({ base: withEnd(base, ({ base: _, ...end }) => end) }),
       /cannot be a base/,
     ],
-    'a base of one tenant': [
+    'all tenants from a base of one': [
       async ({ shop }) => ({ base: await shop.backUp({ tenant: me.tenant }) }),
-      /cannot be a base/,
+      /Pass --tenant acme here too/,
     ],
   };
 

@@ -1,42 +1,48 @@
 import { openRecords } from '../../../../src/app/assembly/tenancy.ts';
 import { decodeCell } from '../../../../src/replication/causality/cell-codec.ts';
 import { visibleVersions } from '../../../../src/replication/causality/cell.ts';
-import { backupRecords } from '../../../../src/app/cli/backup/backup.ts';
+import { backupRecords, isSelected } from '../../../../src/app/cli/backup/backup.ts';
 import { replay } from '../../../../src/app/cli/backup/replay/replay.ts';
 import { ReplicaError } from '../../../../src/replication/replica/replica.ts';
 import { MarkLog } from '../../../../src/data/cuts/mark-log.ts';
 import { Marker } from '../../../../src/data/cuts/marker.ts';
 import { Bench } from '../../../support/bench.ts';
 
-const pageRows = 50;
-
 /** The change log of a bench's replica. Like that of Postgres, it has no idempotency records. */
-function logOf(replica) {
+function logOf(replica, clock) {
+  const { changes } = replica.inner;
+  const times = changes.map(() => clock.nowMs());
+  changes.push = (change) =>
+    Array.prototype.push.call(changes, change) && times.push(clock.nowMs());
   const log = { id: replica.id, trimmed: 0 };
-  const read = async (position, { keyFilter, until }) => {
+  log.scan = async ({ from, to = changes.length, keyspaces }, onRow) => {
     if (replica.fate('history') === 'down') throw new ReplicaError('DOWN', 'stopped', false);
-    if (position.incarnation !== replica.incarnation) return { kind: 'gap', reason: 'incarnation' };
-    if (Number(position.seen) < log.trimmed) return { kind: 'gap', reason: 'trimmed' };
-    const from = position.window?.seq ?? Number(position.seen);
-    const seq = Math.min(from + pageRows, Number(until));
-    const changes = replica.inner.changes
-      .slice(from, seq)
-      .map(({ ref, cell: { outcomes: _, ...cell } }) => ({ ...ref, cell }))
-      .filter(({ tenant, storageName }) =>
-        keyFilter.keyspaces.some((one) => one.tenant === tenant && one.storageName === storageName),
-      );
-    const next = { ...position, window: { until, seq } };
-    return { kind: 'page', changes, position: next, more: seq < Number(until) };
+    if (
+      [from, to].some(
+        ({ incarnation = replica.incarnation }) => incarnation !== replica.incarnation,
+      )
+    )
+      return 'incarnation';
+    const start = from.seen ? Number(from.seen) : times.findLastIndex((atMs) => atMs < from) + 1;
+    for (let index = Math.max(start, log.trimmed); index < Number(to.seen ?? to); index += 1) {
+      const {
+        ref,
+        cell: { outcomes: _, ...cell },
+      } = changes[index];
+      if (keyspaces.some((one) => one.tenant === ref.tenant && one.storageName === ref.storageName))
+        onRow({ ...ref, cell, seq: index + 1, atMs: times[index] });
+    }
+    return start < log.trimmed ? 'trimmed' : undefined;
   };
-  const since = async () => ({
-    position: { incarnation: replica.incarnation, seen: String(log.trimmed) },
-  });
-  return Object.assign(log, { open: async () => ({ read, since, close: () => undefined }) });
+  return log;
 }
 
 /** A bench with the commands `backup`, `marks take` and `backup --at`. None of them advances the clock. */
 export function openSite(bench = new Bench()) {
-  const assembled = bench.addGateway();
+  const isMovable = bench.gateway.topology !== undefined;
+  // The mover moves only the system keyspaces that its gateway has opened.
+  if (isMovable) openRecords(bench.gateway, 30);
+  const assembled = bench.addGateway(undefined, 0, isMovable && { share: 1, isPassive: true });
   assembled.sweeper.stop();
   const records = openRecords(assembled, 30);
   const { tenantRecords: tenants, apiKeyRecords: apiKeys, issuerRecords: issuers } = records;
@@ -45,19 +51,30 @@ export function openSite(bench = new Bench()) {
   const cutOptions = { attempts: 3, maintenanceWaitMs: 100 };
   const { deps: coordinator, cluster } = assembled;
   const marker = new Marker({ coordinator, cluster, marks, cutOptions });
-  const sources = bench.replicas.map(logOf);
+  const sources = bench.replicas.map((replica) => logOf(replica, bench.clock));
   const collect = (selection, cut) =>
     Array.fromAsync(backupRecords(deployment, selection, () => undefined, cut));
   return {
     ...deployment,
     bench,
     marks,
+    marker,
     sources,
     backUp: (selection = {}) => collect(selection),
     mark: () => marker.take('test'),
-    async backUpAt(base, atMs, listed) {
-      const options = { assembled, sources, atMs, marks: listed ?? (await marks.list()) };
-      return collect({}, (await replay({ records: () => base }, options)).cut);
+    async backUpAt(base, atMs, { selection = {}, ...overrides } = {}) {
+      const isWanted = (keyspace) => isSelected(selection, keyspace);
+      const listed = overrides.marks ?? (await marks.list());
+      const options = {
+        assembled,
+        sources,
+        atMs,
+        marks: listed,
+        selection,
+        isWanted,
+        ...overrides,
+      };
+      return collect(selection, (await replay({ records: () => base }, options)).cut);
     },
   };
 }

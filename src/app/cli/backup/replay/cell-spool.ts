@@ -8,21 +8,20 @@ import type { Cell } from '../../../../replication/causality/cell.ts';
 import { tokenOf } from '../../../../replication/placement/token.ts';
 import type { KeyRequest } from '../../../../replication/replica/digest-source.ts';
 import type { StoredKeyspace } from '../../../../replication/replica/index-store.ts';
-
-/** The cells of one key, by the ID of the replica that logged them, or `fromBase`. */
-export type CellsBySource = ReadonlyMap<string, Cell>;
-
-/** The source of a cell that comes from the base. No replica has this ID. */
-export const fromBase = '';
+import { keyspaceId } from '../../../../data/topology/range-edits.ts';
+import type { KnownState } from './logged-cell.ts';
 
 type KeyRef = StoredKeyspace & { readonly key: string };
 
 interface Row extends Required<CellText> {
   readonly source: string;
+  readonly at: number;
+  /** 0 for the source's last cell, and otherwise unique. */
+  readonly ended: number;
 }
 
 /**
- * Holds the latest cell of each key from each source, and lists them in the order of a backup.
+ * Holds the known states of each key, and lists the keys in the order of a backup.
  *
  * It is a temporary SQLite database, which has a fixed page cache and spills to an unlinked file in `TMPDIR`. Memory
  * use therefore does not grow with the data, and a killed command leaves nothing behind.
@@ -32,40 +31,59 @@ export class CellSpool {
   readonly #upsert: StatementSync;
   readonly #selectKey: StatementSync;
   readonly #selectKeys: StatementSync;
+  readonly #selectLast: StatementSync;
+  readonly #end: StatementSync;
+  #ended = 0;
 
   constructor() {
     this.#database.exec(`
       pragma journal_mode = off;
-      create table states (keyspace text, token integer, key text, source text, siblings text, context text, outcomes text);
-      create unique index states_in_order on states (keyspace, token, key, source);
+      create table states (keyspace text, token integer, key text, source text, ended integer, at real, siblings text, context text, outcomes text);
+      create unique index states_in_order on states (keyspace, token, key, source, ended);
       begin`);
     // A blind upsert logs no outcomes, although the row keeps them.
     this.#upsert = this.#database.prepare(`
-      insert into states values (?, ?, ?, ?, ?, ?, ?) on conflict do update
-      set siblings = excluded.siblings, context = excluded.context, outcomes = coalesce(nullif(excluded.outcomes, ''), outcomes)`);
+      insert into states values (?, ?, ?, ?, 0, ?, ?, ?, ?) on conflict do update
+      set at = excluded.at, siblings = excluded.siblings, context = excluded.context, outcomes = coalesce(nullif(excluded.outcomes, ''), outcomes)`);
     this.#selectKey = this.#database.prepare(
       'select * from states where keyspace = ? and token = ? and key = ?',
     );
+    const isLast = 'keyspace = ? and token = ? and key = ? and source = ? and ended = 0';
+    this.#selectLast = this.#database.prepare(`select * from states where ${isLast}`);
+    this.#end = this.#database.prepare(`update states set ended = ? where ${isLast}`);
     this.#selectKeys = this.#database.prepare(
       'select distinct token, key from states where keyspace = ? and (token, key) > (?, ?) order by token, key limit ?',
     );
   }
 
-  /** Replaces the cell that `source` has for the key. */
-  put(source: string, ref: KeyRef, cell: Cell): void {
+  /** Replaces the last cell that the source has for the key. */
+  put(ref: KeyRef, { source, cell, atMs }: Omit<KnownState, 'isLast'>): void {
     const { siblings, context, outcomes } = encodeCell(cell);
-    this.#upsert.run(idOf(ref), tokenOf(ref.key), ref.key, source, siblings, context, outcomes);
+    this.#upsert.run(...columnsOf(ref), source, atMs, siblings, context, outcomes);
   }
 
-  get(ref: KeyRef): CellsBySource {
-    const rows = this.#selectKey.all(idOf(ref), tokenOf(ref.key), ref.key) as unknown as Row[];
-    return new Map(rows.map((row) => [row.source, decodeCell(row)]));
+  last(ref: KeyRef, source: string): Cell | undefined {
+    const row = this.#selectLast.get(...columnsOf(ref), source) as Row | undefined;
+    return row && decodeCell(row);
+  }
+
+  /** Keeps the source's last cell from being replaced. */
+  preserve(ref: KeyRef, source: string): void {
+    this.#ended += 1;
+    this.#end.run(this.#ended, ...columnsOf(ref), source);
+  }
+
+  get(ref: KeyRef): readonly KnownState[] {
+    const rows = this.#selectKey.all(...columnsOf(ref)) as unknown as Row[];
+    return rows.map((row) => {
+      return { source: row.source, cell: decodeCell(row), atMs: row.at, isLast: row.ended === 0 };
+    });
   }
 
   /** Returns a page of keys, ordered by token and then by their bytes. */
   keys(keyspace: StoredKeyspace, { after, limit }: Pick<KeyRequest, 'after' | 'limit'>): string[] {
     const token = after === undefined ? -1 : tokenOf(after);
-    const rows = this.#selectKeys.all(idOf(keyspace), token, after ?? '', limit);
+    const rows = this.#selectKeys.all(keyspaceId(keyspace), token, after ?? '', limit);
     return rows.map(({ key }) => key as string);
   }
 
@@ -74,6 +92,6 @@ export class CellSpool {
   }
 }
 
-export function idOf({ tenant, storageName }: StoredKeyspace): string {
-  return `${tenant}/${storageName}`;
+function columnsOf(ref: KeyRef): readonly [string, number, string] {
+  return [keyspaceId(ref), tokenOf(ref.key), ref.key];
 }

@@ -1,34 +1,109 @@
-import { joinOutcomes, type Cell } from '../../../../replication/causality/cell.ts';
+import {
+  ballotOf,
+  emptyCell,
+  joinOutcomes,
+  type Cell,
+} from '../../../../replication/causality/cell.ts';
+import type { Convergence } from '../../../../replication/causality/convergence.ts';
 import { deletedAtMs } from '../../../../replication/causality/deleted-at.ts';
+import { includes } from '../../../../replication/causality/version-vector.ts';
 
-/** The states of one key that are known at a mark. */
-export interface KnownStates {
-  /** The key's cell in the base, joined across replicas. */
-  readonly base: Cell | undefined;
-  /** The last row up to the mark on each primary that was read, or undefined if it has logged none since the base. */
-  readonly logged: readonly (Cell | undefined)[];
+/** The source of a cell that comes from the base. No replica has this ID. */
+export const fromBase = '';
+
+/** A key's cell in the base, a replica's last row of it, or a row that the replica's next one does not include. */
+export interface KnownState {
+  /** A replica's ID, or `fromBase`. */
+  readonly source: string;
+  readonly cell: Cell;
+  /** When it was logged, or the time of the base. */
+  readonly atMs: number;
+  readonly isLast: boolean;
+}
+
+export interface KeyAtMark {
+  readonly convergence: Convergence;
+  /** The key's primaries whose logs were read, and since when each has been one without interruption. */
+  readonly tenures: ReadonlyMap<string, number>;
 }
 
 /** The lowest value of `repair.tombstones.graceMinutes`. */
 const minGraceMs = 15 * 60_000;
 
+/** Reports whether `cell` holds or has replaced every version of `other`. */
+export function hasSeenAll({ isLww, reflects }: Convergence, cell: Cell, other: Cell): boolean {
+  return isLww ? reflects(cell, other.context) : includes(cell.context, other.context);
+}
+
 /**
- * Returns the states to join for a key at a mark, in the order of `logged`.
+ * Returns the cells of a key's primaries at a mark (docs/internals/marks.md#moves).
  *
- * A log row holds the complete cell, so a replica's last row is its state. Joining all rows would be wrong, because
- * purges are not logged: a purged tombstone would hide a value that was restored later.
- *
- * The base stands in for the replicas without a row. It counts as one copy, because it may come from just one.
+ * A move copies rows without logging them, so the rows of former primaries and the base count too. Nothing says who
+ * held those, so they go to a primary that already has the highest ballot, where they cannot feign a majority.
  */
-export function statesAtMark({ base, logged }: KnownStates): readonly (Cell | undefined)[] {
-  const baseIndex = logged.indexOf(undefined);
-  const states = logged.map((cell, index) => (index === baseIndex ? base : cell));
-  const known = states.filter((state) => state !== undefined);
-  return states.map((state) => {
-    if (!state || isForgotten(state, known)) return undefined;
-    // The log omits most outcome records.
-    return base?.outcomes ? { ...state, ...joinOutcomes(state, base, state.context) } : state;
+export function statesAtMark(
+  known: readonly KnownState[],
+  key: KeyAtMark,
+): ReadonlyMap<string, Cell> {
+  const { convergence, tenures } = key;
+  const kept = withoutPurged(known, key);
+  const base = known.find(({ source }) => source === fromBase)?.cell;
+  const states = new Map<string, Cell>();
+  let holder: { readonly id: string; readonly ballot: number } | undefined;
+  for (const id of tenures.keys()) {
+    const cell = kept.find(({ source, isLast }) => source === id && isLast)?.cell ?? emptyCell;
+    states.set(id, cell);
+    if (!holder || ballotOf(cell) > holder.ballot) holder = { id, ballot: ballotOf(cell) };
+  }
+  if (!holder || kept.length === 0) return states;
+  const all = kept.map(({ cell }) => cell).reduce((a, b) => convergence.join(a, b));
+  // The log omits most outcome records.
+  const outcomes = base?.outcomes && joinOutcomes(all, base, all.context);
+  return states.set(holder.id, { ...all, ...outcomes });
+}
+
+/**
+ * Returns the states to join. Purges are not logged, so it leaves out each tombstone that must have been purged, which
+ * would hide a value that was restored later, and with it the values that it had deleted, which would come back.
+ */
+function withoutPurged(known: readonly KnownState[], key: KeyAtMark): readonly KnownState[] {
+  const covers = (a: KnownState, b: KnownState) => hasSeenAll(key.convergence, a.cell, b.cell);
+  const bypassed = known.flatMap((tombstone) => {
+    const purgeableMs = (deletedAtMs(tombstone.cell) ?? Infinity) + minGraceMs;
+    const untilMs = Math.max(purgeableMs, tombstone.atMs);
+    const isBypassed = known.some((state) => state.atMs > untilMs && !covers(state, tombstone));
+    return isBypassed ? [{ tombstone, untilMs }] : [];
   });
+  // A primary that still shows the tombstone proves that no restore has followed, because that writes to all of them.
+  const isPurged = (state: KnownState): boolean =>
+    bypassed.some(({ tombstone, untilMs }) => state.atMs <= untilMs && covers(tombstone, state));
+  const kept = known.filter((state) => {
+    const standing = standingOf(state, known, key);
+    return standing === 'held' || (standing === 'moved' && !isPurged(state));
+  });
+  const cells = kept.map(({ cell }) => cell);
+  return kept.filter(({ cell }) => !isForgotten(cell, cells));
+}
+
+/**
+ * - `held`: a primary has had the key ever since, and has logged nothing later.
+ * - `replaced`: each primary that had this state has had the key ever since, and has logged a later one.
+ * - `moved`: the state may live on in a copy.
+ */
+function standingOf(
+  { source, atMs, isLast }: KnownState,
+  known: readonly KnownState[],
+  { tenures }: KeyAtMark,
+): 'held' | 'replaced' | 'moved' {
+  const hasStayed = (id: string): boolean => (tenures.get(id) ?? Infinity) <= atMs;
+  if (source !== fromBase) {
+    if (!hasStayed(source)) return 'moved';
+    return isLast ? 'held' : 'replaced';
+  }
+  const primaries = [...tenures.keys()];
+  if (primaries.some((id) => hasStayed(id) && known.every((state) => state.source !== id)))
+    return 'held';
+  return primaries.every(hasStayed) ? 'replaced' : 'moved';
 }
 
 /** Reports whether the state is a tombstone that could have been purged before all other known versions were written. */

@@ -1,5 +1,6 @@
-import { postgresChangeSource } from '../../../../replication/replica/postgres/changes/change-source.ts';
-import type { ChangeSource } from '../../../../replication/replica/change-source.ts';
+import { postgresLogScanner } from '../../../../replication/replica/postgres/changes/log-scanner.ts';
+import type { LogScanner } from '../../../../replication/replica/log-scanner.ts';
+import type { Clock } from '../../../../base/runtime/clock.ts';
 import { parseDateTime } from '../../../../base/runtime/date-time.ts';
 import type { Cut } from '../../../../data/cuts/cut.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
@@ -8,10 +9,9 @@ import type { CliContext } from '../../context.ts';
 import type { Databases, OpenDatabases } from '../../databases.ts';
 import { printable } from '../../output/printable.ts';
 import { openBackup } from '../backup-source.ts';
+import type { BaseSelection } from './base.ts';
 import { formatTime } from './reach.ts';
 
-/** The first page of a window searches all of it. The server ends a statement after 30 seconds. */
-const queryTimeoutMs = 35_000;
 const maxSkewMs = 60_000;
 const unitsMs: Readonly<Record<string, number>> = {
   s: 1_000,
@@ -46,13 +46,14 @@ interface PastCutOptions {
   readonly databases: Databases;
   readonly deployment: OpenDatabases;
   readonly timeoutMs: number;
+  readonly selection: BaseSelection;
   readonly isWanted: (keyspace: Keyspace) => boolean;
 }
 
 /** Rebuilds the cut that `backup --at` writes, and reports its mark. */
 export async function openPastCut(
   { base, resolve }: PastTime,
-  { databases, deployment: { assembled, marks }, timeoutMs, isWanted }: PastCutOptions,
+  { databases, deployment: { assembled, marks }, timeoutMs, ...selected }: PastCutOptions,
   ctx: CliContext,
 ): Promise<Cut> {
   // Other commands do not load SQLite.
@@ -63,11 +64,11 @@ export async function openPastCut(
     throw new UsageError(
       `--at is in the future: it means ${formatTime(atMs)}, and the time is ${formatTime(nowMs)}. Check its UTC offset.`,
     );
-  const sources = sourcesOf(databases, ctx, timeoutMs);
+  const sources = sourcesOf(databases, assembled.deps.clock, timeoutMs);
   const file = await openBackup(base, ctx);
   try {
     const all = await marks.list();
-    const options = { assembled, sources, marks: all, atMs, isWanted };
+    const options = { assembled, sources, marks: all, atMs, ...selected };
     const { cut, mark } = await replay(file, options);
     ctx.printErr(
       `Using the mark of ${formatTime(mark.atMs)} (${printable(mark.reason)}), the last one up to ${formatTime(atMs)}.\n`,
@@ -81,12 +82,6 @@ export async function openPastCut(
   }
 }
 
-export function sourcesOf(
-  { replicas }: Databases,
-  { clock }: CliContext,
-  connectMs: number,
-): ChangeSource[] {
-  return replicas.map(({ id, url }) =>
-    postgresChangeSource({ id, url, clock, connectMs, queryTimeoutMs }),
-  );
+export function sourcesOf({ replicas }: Databases, clock: Clock, connectMs: number): LogScanner[] {
+  return replicas.map(({ id, url }) => postgresLogScanner({ id, url, clock, connectMs }));
 }

@@ -1,34 +1,37 @@
 import { LRUCache } from 'lru-cache';
 import type { AssembledStore } from '../../../assembly/store.ts';
 import { decodeCell } from '../../../../replication/causality/cell-codec.ts';
-import { emptyCell, join, type Cell } from '../../../../replication/causality/cell.ts';
-import type { RepairKeyspace } from '../../../../replication/repair/anti-entropy/repair-keyspace.ts';
+import { emptyCell, intentOf, join, type Cell } from '../../../../replication/causality/cell.ts';
+import type { Convergence } from '../../../../replication/causality/convergence.ts';
 import type { CellSource } from '../../../../replication/replica/barrier.ts';
 import { refName, type CellRef } from '../../../../replication/replica/cell-ref.ts';
-import type { Change, ChangeSource } from '../../../../replication/replica/change-source.ts';
 import type { StoredKeyspace } from '../../../../replication/replica/index-store.ts';
-import { Cluster } from '../../../../data/metadata/cluster/cluster.ts';
-import { Cut, type CutPart } from '../../../../data/cuts/cut.ts';
+import type { LogRow, LogScanner } from '../../../../replication/replica/log-scanner.ts';
+import { Cut, topologyOfCut, type CutPart } from '../../../../data/cuts/cut.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
+import { convergenceOf } from '../../../../data/metadata/policies.ts';
 import type { Mark } from '../../../../data/cuts/mark-log.ts';
 import { recordKeyspaceName } from '../../../../data/service/transactions/transaction-records.ts';
+import { keyspaceId } from '../../../../data/topology/range-edits.ts';
 import { metadataKeyspaceNames, readMetadataAt, systemKeyspace } from '../backup-metadata.ts';
 import type { BackupSource } from '../backup-source.ts';
 import type { BackupRecord } from '../records.ts';
-import { readBase, type Base } from './base.ts';
-import { CellSpool, fromBase, idOf } from './cell-spool.ts';
-import { readWindow } from './log-window.ts';
-import { statesAtMark } from './logged-cell.ts';
-import { Reach } from './reach.ts';
+import { checkSelection, readBase, type Base, type BaseSelection } from './base.ts';
+import { CellSpool } from './cell-spool.ts';
+import { gapReasons, readWindow } from './log-window.ts';
+import { fromBase, hasSeenAll, statesAtMark } from './logged-cell.ts';
+import { Reach, type Leg, type Route } from './reach.ts';
+import { historyIn, placing, type KeyHistory } from './topology-history.ts';
 
 export interface ReplayOptions {
   readonly assembled: AssembledStore;
-  readonly sources: readonly ChangeSource[];
+  readonly sources: readonly LogScanner[];
   /** Oldest first. */
   readonly marks: readonly Mark[];
   readonly atMs: number;
-  /** The cut must not be asked for other keyspaces. Default: all. */
-  readonly isWanted?: (keyspace: Keyspace) => boolean;
+  readonly selection: BaseSelection;
+  /** Matches the keyspaces of `selection`. The cut must not be asked for others. */
+  readonly isWanted: (keyspace: Keyspace) => boolean;
 }
 
 /** Far longer than the sweeper leaves a decided intent unfinished. */
@@ -42,28 +45,22 @@ export async function replay(
   file: Pick<BackupSource, 'records'>,
   options: ReplayOptions,
 ): Promise<{ readonly cut: Cut; readonly mark: Mark }> {
-  const { assembled, sources, marks, atMs, isWanted = () => true } = options;
+  const { assembled, sources, marks, atMs, selection, isWanted } = options;
   const base = await readBase(file.records());
-  const cluster = new Cluster(assembled.cluster.topology, assembled.cluster.replicas);
-  const reach = await Reach.check({
-    base: base.position,
-    marks,
-    cluster: assembled.cluster,
-    sources,
-  });
+  checkSelection(base, selection, []);
+  const reach = await Reach.check({ base, marks, cluster: assembled.cluster, sources });
   const records = systemKeyspace(assembled, recordKeyspaceName);
   const system = [records, ...metadataKeyspaceNames.map((name) => systemKeyspace(assembled, name))];
   // An attempt that loses a replica restarts without it, because the other replicas may show other metadata.
   for (;;) {
-    const mark = reach.markFor(atMs);
-    const state = new ReplayedState({ base, mark, cluster, reach });
+    const route = reach.routeTo(atMs);
+    const state = new ReplayedState({ base, route, reach, records });
     try {
-      if (await state.load(system)) {
-        const baseAgeMs = assembled.deps.clock.nowMs() - base.position.atMs;
-        await state.loadEarlier(records, baseAgeMs + lookbackMs);
-        const { keyspaces } = await readMetadataAt(state.cut, assembled);
-        if (await state.load(keyspaces.filter(isWanted), file.records()))
-          return { cut: state.cut, mark };
+      if ((await state.load(system)) && (await state.loadEarlierRecords())) {
+        const wanted = (await readMetadataAt(state.cut, assembled)).keyspaces.filter(isWanted);
+        checkSelection(base, selection, wanted);
+        for (const keyspace of wanted) reach.checkKeyspace(route, keyspace);
+        if (await state.load(wanted, file.records())) return { cut: state.cut, mark: route.mark };
       }
     } catch (error) {
       state.cut.close();
@@ -75,33 +72,42 @@ export async function replay(
 
 interface ReplayedStateOptions {
   readonly base: Base;
-  readonly mark: Mark;
-  readonly cluster: Cluster;
+  readonly route: Route;
   readonly reach: Reach;
+  /** The keyspace of the transaction records. */
+  readonly records: Keyspace;
+}
+
+interface LoadedKeyspace extends StoredKeyspace {
+  readonly convergence: Convergence;
+  readonly historyOf: (key: string) => KeyHistory;
 }
 
 /** The cells that the replicas held at a mark, in a temporary database. */
 class ReplayedState {
   readonly cut: Cut;
   readonly #options: ReplayedStateOptions;
-  readonly #sources: readonly ChangeSource[];
   readonly #spool = new CellSpool();
-  /** The keyspaces that have been loaded, by `idOf`. */
-  readonly #views = new Map<string, RepairKeyspace>();
+  /** By `keyspaceId`. */
+  readonly #loaded = new Map<string, LoadedKeyspace>();
   /** A scan asks each replica for the same batch of keys. */
-  readonly #recent = new LRUCache<string, ReadonlyMap<string, Cell | undefined>>({ max: 128 });
+  readonly #recent = new LRUCache<string, ReadonlyMap<string, Cell>>({ max: 128 });
+  readonly #hasMoves: boolean;
+  #lacksEarlierRecords = false;
 
   constructor(options: ReplayedStateOptions) {
-    const { mark, cluster, reach } = options;
+    const { mark, legs, eras, last } = options.route;
     this.#options = options;
-    this.#sources = reach.sourcesFor(mark);
-    const parts = this.#sources.flatMap(({ id }, index): CutPart[] => {
-      const position = mark.replicas[id];
+    this.#hasMoves = eras.some((era) => era.topology.move);
+    const inMark = legs.flatMap(({ source, to }) =>
+      typeof to === 'object' ? { id: source.id, to } : [],
+    );
+    const parts = inMark.map(({ id, to }, index): CutPart => {
       const snapshot = this.#snapshotOf(id, { listsKeys: index === 0 });
       const barrier = { close: () => this.#spool.close() };
-      const admitted = { isAdmitted: true, fence: mark.epoch };
-      return position ? [{ barrier, snapshot, position: { ...position, ...admitted } }] : [];
+      return { barrier, snapshot, position: { ...to, isAdmitted: true, fence: mark.epoch } };
     });
+    const cluster = placing(topologyOfCut(last.topology));
     this.cut = new Cut(parts, cluster, { atMs: mark.atMs, pausedMs: 0 });
   }
 
@@ -110,49 +116,73 @@ class ReplayedState {
     keyspaces: readonly Keyspace[],
     records?: AsyncIterable<BackupRecord>,
   ): Promise<boolean> {
-    const { base, mark, cluster, reach } = this.#options;
-    for (const keyspace of keyspaces) this.#views.set(idOf(keyspace), cluster.repairView(keyspace));
+    const { base, route } = this.#options;
+    const eras = route.eras.with(-1, { ...route.last, topology: this.cut.cluster.topology });
+    for (const keyspace of keyspaces) {
+      const [convergence, historyOf] = [convergenceOf(keyspace), historyIn(eras, keyspace)];
+      this.#loaded.set(keyspaceId(keyspace), { ...keyspace, convergence, historyOf });
+    }
     if (records) await this.#loadFile(records);
-    const ids = new Set(keyspaces.map(idOf));
+    const ids = new Set(keyspaces.map(keyspaceId));
     for (const raw of base.cells)
-      if (ids.has(idOf(raw))) this.#spool.put(fromBase, raw, decodeCell(raw.cell));
-    const reads = this.#sources.map(async (source) => {
-      const [from, to] = [base.position.replicas[source.id], mark.replicas[source.id]];
-      const put = (change: Change): void => this.#spool.put(source.id, change, change.cell);
-      const failure = from && to && (await readWindow(source, { from, to, keyspaces }, put));
-      if (failure !== undefined) reach.exclude(source.id, failure);
+      if (ids.has(keyspaceId(raw))) this.#putInBase(raw, decodeCell(raw.cell));
+    return this.#readLegs(({ source, from, to }) =>
+      readWindow(source, { from, to, keyspaces }, (row) => this.#putLogged(source.id, row)),
+    );
+  }
+
+  /**
+   * Adds to the base the records that were written shortly before it. The base may have seen a key finished on a
+   * minority, and a later round can then bring the intent back. Returns false as `load` does.
+   */
+  loadEarlierRecords(): Promise<boolean> {
+    const { base, records } = this.#options;
+    const add = (row: LogRow): void =>
+      this.#putInBase(row, join(this.#spool.last(row, fromBase) ?? emptyCell, row.cell));
+    return this.#readLegs(async ({ source, from: to }) => {
+      if (typeof to === 'number') return undefined;
+      const window = { from: base.position.atMs - lookbackMs, to, keyspaces: [records] };
+      const failure = await readWindow(source, window, add);
+      if (failure !== gapReasons.trimmed) return failure;
+      this.#lacksEarlierRecords = true;
+      return undefined;
+    });
+  }
+
+  /** Excludes each replica for which `read` returns a failure. Returns true if there is none. */
+  async #readLegs(read: (leg: Leg) => Promise<string | undefined>): Promise<boolean> {
+    const { route, reach } = this.#options;
+    const reads = route.legs.map(async (leg) => {
+      const failure = await read(leg);
+      if (failure !== undefined) reach.exclude(leg.source.id, failure);
       return failure === undefined;
     });
     return (await Promise.all(reads)).every(Boolean);
   }
 
-  /**
-   * Adds to the base the records that were written shortly before it. The base may have seen a key finished on a
-   * minority, and a later round can then bring the intent back.
-   */
-  async loadEarlier(records: Keyspace, ageMs: number): Promise<void> {
-    const add = (change: Change): void => {
-      const known = this.#spool.get(change).get(fromBase) ?? emptyCell;
-      this.#spool.put(fromBase, change, join(known, change.cell));
-    };
-    const reads = this.#sources.map(async (source) => {
-      const to = this.#options.base.position.replicas[source.id];
-      if (to) await readWindow(source, { from: ageMs, to, keyspaces: [records] }, add);
-    });
-    await Promise.all(reads);
+  #putInBase(ref: CellRef, cell: Cell): void {
+    this.#spool.put(ref, { source: fromBase, cell, atMs: this.#options.base.position.atMs });
+  }
+
+  /** A row includes the one before, unless the key was purged or handed over in between. Only moves make that matter. */
+  #putLogged(source: string, row: LogRow): void {
+    const before = this.#hasMoves && this.#spool.last(row, source);
+    if (before && !hasSeenAll(this.#keyspaceOf(row).convergence, row.cell, before))
+      this.#spool.preserve(row, source);
+    this.#spool.put(row, { source, cell: row.cell, atMs: row.atMs });
   }
 
   async #loadFile(records: AsyncIterable<BackupRecord>): Promise<void> {
     const storageNames = this.#options.base.storageNames.values();
-    let view: RepairKeyspace | undefined;
+    let loaded: LoadedKeyspace | undefined;
     for await (const record of records) {
       if ('keyspace' in record) {
         const storageName = storageNames.next().value ?? '';
-        view = this.#views.get(idOf({ tenant: record.keyspace.tenant, storageName }));
+        loaded = this.#loaded.get(keyspaceId({ tenant: record.keyspace.tenant, storageName }));
       }
-      if (!view || !('key' in record)) continue;
-      const ref = { tenant: view.tenant, storageName: view.storageName, key: record.key };
-      this.#spool.put(fromBase, ref, decodeCell(record.cell));
+      if (!loaded || !('key' in record)) continue;
+      const ref = { tenant: loaded.tenant, storageName: loaded.storageName, key: record.key };
+      this.#putInBase(ref, decodeCell(record.cell));
     }
   }
 
@@ -161,7 +191,7 @@ class ReplayedState {
     return {
       id,
       keyDigests: (request) => {
-        const keys = listsKeys ? this.#spool.keys(this.#viewOf(request), request) : [];
+        const keys = listsKeys ? this.#spool.keys(this.#keyspaceOf(request), request) : [];
         const exhausted = keys.length < request.limit;
         return Promise.resolve({ keys: keys.map((key) => ({ key, digest: 0n })), exhausted });
       },
@@ -170,27 +200,37 @@ class ReplayedState {
     };
   }
 
-  #statesOf(ref: CellRef): ReadonlyMap<string, Cell | undefined> {
+  #statesOf(ref: CellRef): ReadonlyMap<string, Cell> {
     const cached = this.#recent.get(refName(ref));
     if (cached) return cached;
-    const view = this.#viewOf(ref);
-    const ids = view
-      .primariesOf(view.partitionOf(ref.key))
-      .flatMap(({ id }) => (this.cut.positions.has(id) ? [id] : []));
-    const cells = this.#spool.get(ref);
-    const atMark = statesAtMark({
-      base: cells.get(fromBase),
-      logged: ids.map((id) => cells.get(id)),
-    });
-    const states = new Map(ids.map((id, index) => [id, atMark[index]]));
+    const { convergence, historyOf } = this.#keyspaceOf(ref);
+    const { tenures: all, holders } = historyOf(ref.key);
+    const tenures = new Map([...all].filter(([id]) => this.cut.positions.has(id)));
+    // What a fallback has stored counts once it is delivered, as in any backup.
+    const known = this.#spool
+      .get(ref)
+      .filter(({ source }) => source === fromBase || holders.has(source));
+    const states = statesAtMark(known, { convergence, tenures });
+    if (this.#lacksEarlierRecords) for (const cell of states.values()) this.#checkRecordOf(cell);
     this.#recent.set(refName(ref), states);
     return states;
   }
 
+  /** Throws if the cell has an intent from before the base whose record may have been trimmed from the logs. */
+  #checkRecordOf(cell: Cell): void {
+    const { base, records } = this.#options;
+    const intent = intentOf(cell);
+    if (!intent?.write || intent.attemptUs / 1_000 > base.position.atMs) return;
+    if (this.#spool.get({ ...records, key: intent.transaction }).length > 0) return;
+    throw new Error(
+      'Cannot tell whether a transaction from just before the base committed, because the change logs were trimmed. Use a later base or another mark.',
+    );
+  }
+
   /** Throws for a keyspace that was not loaded, which would otherwise seem empty. */
-  #viewOf(keyspace: StoredKeyspace): RepairKeyspace {
-    const view = this.#views.get(idOf(keyspace));
-    if (!view) throw new Error(`the keyspace ${idOf(keyspace)} was not replayed`);
-    return view;
+  #keyspaceOf(keyspace: StoredKeyspace): LoadedKeyspace {
+    const loaded = this.#loaded.get(keyspaceId(keyspace));
+    if (!loaded) throw new Error(`the keyspace ${keyspaceId(keyspace)} was not replayed`);
+    return loaded;
   }
 }

@@ -1,0 +1,151 @@
+import { ballotOf } from '../../../../replication/causality/cell.ts';
+import {
+  allMembers,
+  type MoveStage,
+  type Topology,
+} from '../../../../replication/placement/membership.ts';
+import type { RepairKeyspace } from '../../../../replication/repair/anti-entropy/repair-keyspace.ts';
+import type { GuardedReplica } from '../../../../replication/replica/guard/guarded-replica.ts';
+import type { LogRow } from '../../../../replication/replica/log-scanner.ts';
+import { StoreError } from '../../../../base/errors.ts';
+import { Cluster } from '../../../../data/metadata/cluster/cluster.ts';
+import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
+import { keyspaceId } from '../../../../data/topology/range-edits.ts';
+import { decodeRecord } from '../../../../data/topology/record-codec.ts';
+import { topologyOf } from '../../../../data/topology/record.ts';
+import type { Base } from './base.ts';
+
+/** The topology of one epoch. */
+export interface Era {
+  readonly topology: Topology;
+  /** When it began, in ms since 1970. It is -Infinity for the base's epoch. */
+  readonly sinceMs: number;
+}
+
+/** A row in which a replica logged the topology record. */
+export interface LoggedEpoch {
+  readonly epoch: number;
+  readonly stage: MoveStage | undefined;
+  readonly seq: number;
+}
+
+/** The topologies from a base on. Every member stores the topology record, so the change logs have all its versions. */
+export class TopologyHistory {
+  readonly #base: Base;
+  readonly #live: Topology;
+  readonly #eras = new Map<number, Era & { readonly ballot: number }>();
+  readonly #logged = new Map<string, LoggedEpoch[]>();
+
+  constructor(base: Base, live: Topology) {
+    this.#base = base;
+    this.#live = live;
+  }
+
+  /** Takes the rows of each replica in order. */
+  add(replica: string, { cell, seq, atMs }: LogRow): void {
+    const record = decodeRecord(cell);
+    if (!record) return;
+    const { epoch, change } = record;
+    const logged = this.#logged.get(replica) ?? [];
+    logged.push({ epoch, stage: change?.stage, seq });
+    this.#logged.set(replica, logged);
+    const known = this.#eras.get(epoch);
+    const ballot = ballotOf(cell);
+    // Several records can be proposed for an epoch. No later ballot differs from the one that was chosen.
+    const best = known && known.ballot >= ballot ? known : { topology: topologyOf(record), ballot };
+    this.#eras.set(epoch, { ...best, sinceMs: Math.min(atMs, known?.sinceMs ?? Infinity) });
+  }
+
+  loggedBy(replica: string): readonly LoggedEpoch[] {
+    return this.#logged.get(replica) ?? [];
+  }
+
+  /** Returns the eras from the base's up to `epoch`, or undefined if one of them is unknown. */
+  upTo(epoch: number): readonly Era[] | undefined {
+    const first = this.#base.topology ?? this.#topologyOfOlderBase();
+    if (!first) return undefined;
+    const eras: Era[] = [{ topology: first, sinceMs: -Infinity }];
+    for (let next = first.epoch + 1; next <= epoch; next += 1) {
+      const era = this.#eras.get(next);
+      if (!era) return undefined;
+      eras.push(era);
+    }
+    return eras;
+  }
+
+  /** Such a base was never taken during a move, so the next epoch still has its keys on the same replicas. */
+  #topologyOfOlderBase(): Topology | undefined {
+    const { epoch } = this.#base.position;
+    if (this.#live.epoch === epoch) return this.#live;
+    const era = this.#eras.get(epoch) ?? this.#eras.get(epoch + 1);
+    return era && { ...era.topology, epoch, move: undefined };
+  }
+}
+
+/** Returns a cluster that can only place keys. It needs no connections, which former members may lack. */
+export function placing(topology: Topology): Cluster {
+  return new Cluster(topology, allMembers(topology) as readonly unknown[] as GuardedReplica[]);
+}
+
+/** Returns the side of a move on which every quorum of its epoch has a majority. */
+export function decidingSide(topology: Topology): Topology {
+  const { epoch, partitions, move } = topology;
+  if (move?.stage !== 'NEW') return { ...topology, move: undefined };
+  return { epoch, partitions, members: move.members, copies: move.copies, ranges: move.ranges };
+}
+
+/**
+ * Places a keyspace in a topology of `eras`, given its record at their end. Returns undefined if it does not fit on the
+ * members, and so was created later.
+ */
+export function viewIn(
+  topology: Topology,
+  keyspace: Keyspace,
+  eras: readonly Era[],
+): RepairKeyspace | undefined {
+  // A change of copies overwrites them in the keyspace's record, and first saves them in the topology.
+  const id = keyspaceId(keyspace);
+  const first = eras.find((era) => era.topology.copies?.[id])?.topology.copies?.[id];
+  const withFirst = <Side extends Pick<Topology, 'copies'>>(side: Side): Side =>
+    first ? { ...side, copies: { [id]: side.copies?.[id] ?? first } } : side;
+  const move = topology.move && withFirst(topology.move);
+  try {
+    return placing(first ? { ...withFirst(topology), move } : topology).repairView(keyspace);
+  } catch (error) {
+    if (error instanceof RangeError || error instanceof StoreError) return undefined;
+    throw error;
+  }
+}
+
+export interface KeyHistory {
+  /** The key's last primaries, and since when each has been one without interruption. */
+  readonly tenures: ReadonlyMap<string, number>;
+  /** All replicas that have been its primaries. */
+  readonly holders: ReadonlySet<string>;
+}
+
+/** Returns a function that says where a key has been during `eras`. */
+export function historyIn(eras: readonly Era[], keyspace: Keyspace): (key: string) => KeyHistory {
+  const id = keyspaceId(keyspace);
+  const layouts = eras.map(({ topology }) => {
+    const { move } = topology;
+    const sides = move?.stage === 'NEW' ? [move] : [topology, ...(move ? [move] : [])];
+    return JSON.stringify(
+      sides.map((side) => [side.members, side.copies?.[id], side.ranges?.[id]]),
+    );
+  });
+  const changes = eras
+    .filter((_, index) => layouts[index] !== layouts[index - 1])
+    .map(({ topology, sinceMs }) => ({ view: viewIn(topology, keyspace, eras), sinceMs }));
+  return (key) => {
+    let tenures = new Map<string, number>();
+    const holders = new Set<string>();
+    for (const { view, sinceMs } of changes) {
+      const ids = view?.primariesOf(view.partitionOf(key)).map((replica) => replica.id) ?? [];
+      const before = tenures;
+      tenures = new Map(ids.map((replica) => [replica, before.get(replica) ?? sinceMs]));
+      for (const replica of ids) holders.add(replica);
+    }
+    return { tenures, holders };
+  };
+}
