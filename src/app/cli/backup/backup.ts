@@ -388,38 +388,33 @@ async function* keyspaceRecords(
     return cells;
   }
   onUncovered(`${tenantNameOf(tenant)}/${name}`);
-  const unresolved = new Map<string, readonly string[]>();
+  let coverage: Coverage | undefined;
   for (;;) {
     const { epoch } = assembled.cluster.topology;
     const hasMoved = async (): Promise<boolean> => {
       await assembled.cluster.refresh();
       return assembled.cluster.topology.epoch !== epoch;
     };
-    const live = await openLiveScan(keyspace, assembled, { after, unresolved });
+    const live = await openLiveScan(keyspace, assembled, after);
     try {
       yield* toRecords(live.cells);
     } catch (error) {
-      if (error instanceof StaleTopologyError && (await hasMoved())) continue;
-      throw error;
+      if (!(error instanceof StaleTopologyError && (await hasMoved()))) throw error;
     }
-    // Fences do not stop a listing, which ends early on replicas that a move has emptied.
+    // The keys that were read in an earlier epoch stay as incomplete as they were.
+    if (!coverage?.incompletePartitions) coverage = live.coverage();
+    // Even a scan that met no fence may have ended early, on replicas that a move has emptied.
     if (await hasMoved()) continue;
-    yield { keyspaceEnd: { cells, coverage: live.coverage() } };
+    yield { keyspaceEnd: { cells, coverage } };
     return cells;
   }
-}
-
-interface LiveProgress {
-  readonly after: string | undefined;
-  /** The keys whose transaction's outcome is unknown, with the replicas that were missing. The scan adds to it. */
-  readonly unresolved: Map<string, readonly string[]>;
 }
 
 /** Reads the keys behind `after` from the available replicas, each at another time. Throws without a majority. */
 async function openLiveScan(
   keyspace: Keyspace,
   assembled: AssembledStore,
-  { after, unresolved }: LiveProgress,
+  after: string | undefined,
 ): Promise<{ cells: AsyncIterable<KeyedCell>; coverage(): Coverage }> {
   const {
     cluster,
@@ -428,9 +423,9 @@ async function openLiveScan(
   const { members } = cluster;
   const view = cluster.repairView(keyspace);
   const replicas = new Set<Replica>(members.filter(({ votes }) => votes));
+  const unresolved = new Map<number, readonly string[]>();
   const checkedCoverage = (): Coverage => {
-    const partitions = [...unresolved].map(([key, ids]) => [view.partitionOf(key), ids] as const);
-    const coverage = computeCoverage(view, replicas, new Map(partitions));
+    const coverage = computeCoverage(view, replicas, unresolved);
     if (coverage.incompletePartitions === 0 || replicas.size >= majority(members.length))
       return coverage;
     const unavailable = members.filter((member) => !replicas.has(member));
@@ -444,7 +439,7 @@ async function openLiveScan(
   checkedCoverage();
   await fillTokens(replicas, clock);
   const onUnresolved = (key: string, missing: readonly string[]): void =>
-    void unresolved.set(key, missing);
+    void unresolved.set(view.partitionOf(key), missing);
   const scanned = scanCells(view, { replicas, clock, after });
   const cells = committedCells(scanned, { assembled, keyspace, onUnresolved });
   return { cells, coverage: checkedCoverage };

@@ -125,7 +125,7 @@ export const maintenanceCommands = {
       ...databases,
       tenant,
       keyspace,
-      base: { value: 'FILE', help: 'A backup of the whole cluster from before --at' },
+      base: { value: 'FILE', help: 'A backup from before --at' },
       at: {
         value: 'TIME',
         help: 'A time with a UTC offset, such as 2026-03-02T14:05:00Z, or an age, such as 10m',

@@ -74,11 +74,11 @@ function withoutPurged(known: readonly KnownState[], key: KeyAtMark): readonly K
     const isBypassed = known.some((state) => state.atMs > untilMs && !covers(state, tombstone));
     return isBypassed ? [{ tombstone, untilMs }] : [];
   });
-  // A primary that still shows the tombstone proves that no restore has followed, because that writes to all of them.
   const isPurged = (state: KnownState): boolean =>
     bypassed.some(({ tombstone, untilMs }) => state.atMs <= untilMs && covers(tombstone, state));
   const kept = known.filter((state) => {
     const standing = standingOf(state, known, key);
+    // A restore writes to all primaries, so none has followed a tombstone that one of them still shows.
     return standing === 'held' || (standing === 'moved' && !isPurged(state));
   });
   const cells = kept.map(({ cell }) => cell);

@@ -87,11 +87,17 @@ export function placing(topology: Topology): Cluster {
   return new Cluster(topology, allMembers(topology) as readonly unknown[] as GuardedReplica[]);
 }
 
+/** Placements are cached by the identity of their topology. */
+const decidingSides = new WeakMap<Topology, Topology>();
+
 /** Returns the side of a move on which every quorum of its epoch has a majority. */
 export function decidingSide(topology: Topology): Topology {
   const { epoch, partitions, move } = topology;
-  if (move?.stage !== 'NEW') return { ...topology, move: undefined };
-  return { epoch, partitions, members: move.members, copies: move.copies, ranges: move.ranges };
+  if (!move) return topology;
+  const { members, copies, ranges } = move.stage === 'NEW' ? move : topology;
+  const side = decidingSides.get(topology) ?? { epoch, partitions, members, copies, ranges };
+  decidingSides.set(topology, side);
+  return side;
 }
 
 /**
