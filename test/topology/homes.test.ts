@@ -84,7 +84,8 @@ describe('a home', () => {
   test('is not given while an older gateway runs, which could not find it', async () => {
     const { bench, push, keyspace } = await cluster(6);
     const lockouts = connectOlderGateway(bench);
-    await push(`${model('Note')} ${model('Log', 'partitioner: RANGE')}`);
+    const { changes } = await push(`${model('Note')} ${model('Log', 'partitioner: RANGE')}`);
+    expect(changes.filter(({ description }) => description.startsWith('Hash Note'))).toHaveLength(1);
     const plain = await bench.keyspace('plain', { partitioner: 'RANGE' });
     expect(await keyspace()).toMatchObject({ partitioner: 'CONSISTENT_HASH' });
     expect([(await keyspace('Log')).hasHome, plain.hasHome]).toEqual([undefined, undefined]);

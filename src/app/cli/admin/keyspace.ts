@@ -20,6 +20,8 @@ interface KeyspaceData {
   readonly name: string;
   readonly conflicts: string;
   readonly partitioner: string;
+  /** Absent from the responses of older gateways. */
+  readonly targetPartitioner?: string | null;
   readonly replication: string;
   readonly replicationFactor: number;
   /** Older gateways return neither this field nor `strictContext`. */
@@ -45,7 +47,7 @@ interface RulesInput {
   readonly rules: readonly Rule[];
 }
 
-const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('defaultMaxStalenessMs')} ${newField('targetReplicationFactor')} ${newField('regions', 'region copies')} ${newField('targetRegions', 'region copies')} ${newField('leaderRegion')}`;
+const fields = `name conflicts resolve partitioner replication replicationFactor defaultReadLevel defaultWriteLevel minimumReadLevel minimumWriteLevel maxValueBytes maxSiblings defaultTtlSeconds ${newField('strictContext')} ${newField('defaultMaxStalenessMs')} ${newField('targetReplicationFactor')} ${newField('regions', 'region copies')} ${newField('targetRegions', 'region copies')} ${newField('leaderRegion')} ${newField('targetPartitioner')}`;
 
 const immutableOptions = ['conflicts', 'partitioner', 'split-keys'];
 
@@ -173,7 +175,7 @@ function formatDetails({ rules = [], indexes = [], ...settings }: KeyspaceDetail
 }
 
 function toRow(keyspace: KeyspaceData): readonly string[] {
-  const { name, conflicts, partitioner, regions, targetRegions } = keyspace;
+  const { name, conflicts, partitioner, targetPartitioner, regions, targetRegions } = keyspace;
   const { defaultReadLevel, defaultWriteLevel, replication } = keyspace;
   const copies = regions?.[0] ? formatRegions(regions) : keyspace.replicationFactor;
   const target = targetRegions?.[0]
@@ -182,7 +184,7 @@ function toRow(keyspace: KeyspaceData): readonly string[] {
   return [
     name,
     conflicts,
-    partitioner,
+    targetPartitioner ? `${partitioner} → ${targetPartitioner}` : partitioner,
     target === copies ? String(copies) : `${copies} → ${target}`,
     defaultReadLevel,
     defaultWriteLevel,

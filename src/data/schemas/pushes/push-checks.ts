@@ -137,7 +137,7 @@ export function describeChanges(scope: PushScope): readonly PushChange[] {
 }
 
 function describeTarget(target: KeyspaceTarget, { review }: PushScope): readonly PushChange[] {
-  const { name, model, existing, droppedIndexes } = target;
+  const { name, model, existing, settings, droppedIndexes } = target;
   const safe = (description: string): PushChange => ({ description, breaking: false });
   if (model && existing && !existing.model) {
     const description = `Use the existing keyspace "${name}" for model ${name}. The model's settings and rules replace its own, and writes that do not fit are refused.`;
@@ -150,7 +150,9 @@ function describeTarget(target: KeyspaceTarget, { review }: PushScope): readonly
     const description = `Replace index ${name}.${index}, which was created outside the schema.`;
     return [{ description, breaking: true }];
   });
-  const changes = [...review.stepsFor(name).map(safe), ...replaced];
+  const lacksHome = !existing && !settings.hasHome && model?.settings['partitioner'] === undefined;
+  const hashed = `Hash ${name} over all replicas, because a gateway of an earlier version is connected. After the upgrade, push it with @model(partitioner: RANGE) to give it a home.`;
+  const changes = [...review.stepsFor(name).map(safe), ...replaced, ...(lacksHome ? [safe(hashed)] : [])];
   if (changes.length > 0 || !hasChanges(target)) return changes;
   return [safe(`Update keyspace "${name}", which differs from the schema.`)];
 }
