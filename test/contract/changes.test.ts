@@ -10,6 +10,7 @@ import type {
 import { tokenOf } from '../../src/replication/placement/token.ts';
 import { refName, type CellRef } from '../../src/replication/replica/cell-ref.ts';
 import { mayContain, KeyBloomFilter } from '../../src/replication/replica/key-bloom-filter.ts';
+import { matchesKey } from '../../src/data/feed/selector.ts';
 import { postgresChangeSource } from '../../src/replication/replica/postgres/changes/change-source.ts';
 import type { Replica } from '../../src/replication/replica/replica.ts';
 import { systemClock, type Clock } from '../../src/base/runtime/clock.ts';
@@ -166,6 +167,28 @@ describe.each([
       if (share < 0.1) expect(read.length).toBeLessThan(all.length / 2);
     },
   );
+
+  test('returns exactly the changes in any of several ranges, which may overlap or touch', async () => {
+    const bounds = ['', ' key', ' key4', 'к', 'люч', 'ч', 'ч🔑 key3', '🔑', undefined];
+    const pick = (from: number, to: number) => from + Math.floor(random.next() * (to - from));
+    for (let round = 0; round < 12; round += 1) {
+      const ranges = Array.from({ length: pick(1, 7) }, () => {
+        const start = pick(0, bounds.length - 1);
+        const to = bounds[pick(start + 1, bounds.length)];
+        return { ...keyspaces[pick(0, keyspaces.length)]!, from: bounds[start]!, to };
+      });
+      const isInRange = (ref: CellRef) =>
+        ranges.some(
+          (range) =>
+            range.tenant === ref.tenant &&
+            range.storageName === ref.storageName &&
+            matchesKey(range, ref.key),
+        );
+      expect(await readAll({ ranges })).toEqual(
+        of(all, new Set(refs.filter(isInRange).map(refName))),
+      );
+    }
+  });
 
   test('combines a whole-keyspace range with a Bloom filter for other keyspaces', async () => {
     const followed = drawn(0.05);

@@ -195,9 +195,9 @@ test.each([
 });
 
 test.each([
-  { ...firstPage, n: 11, index: /Index Scan on changes_by_xid/ },
-  { ...firstPageUntil, n: 12, index: /Index Scan on changes_by_xid/ },
-  { ...nextPage, n: 12, index: /Index Scan using changes_pkey/ },
+  { ...firstPage, n: 8, index: /Index Scan on changes_by_xid/ },
+  { ...firstPageUntil, n: 9, index: /Index Scan on changes_by_xid/ },
+  { ...nextPage, n: 9, index: /Index Scan using changes_pkey/ },
 ])('$name uses an index regardless of the Bloom filter', async (statement) => {
   const plan = await planOf(statement, statement.n);
   expect(plan).toMatch(statement.index);

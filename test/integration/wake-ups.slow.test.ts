@@ -3,6 +3,7 @@ import pg from 'pg';
 import { emptyCell, seenNothing, write } from '../../src/replication/causality/cell.ts';
 import { postgresChangeSource } from '../../src/replication/replica/postgres/changes/change-source.ts';
 import { feedName } from '../../src/replication/replica/postgres/changes/change-notifier.ts';
+import { decodeNotices, noticeOf } from '../../src/replication/replica/write-notice.ts';
 import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { eventually, openReplica } from '../support/store.ts';
@@ -13,7 +14,7 @@ beforeAll(async () => {
 }, 60_000);
 afterAll(() => cluster.stop());
 
-test('NOTIFY has no payload and is sent at most once per batch', async () => {
+test('NOTIFY has only hashes of the keys, and is sent at most once per batch', async () => {
   // NOTIFY payloads are limited to 8,000 bytes, so these values could not be sent as payloads.
   const [first] = cluster.replicas;
   const listener = new pg.Client({ connectionString: first!.url });
@@ -34,13 +35,17 @@ test('NOTIFY has no payload and is sent at most once per batch', async () => {
       return replica.swap(ref, { expected: 0n, next }, options);
     });
     for (const result of await Promise.all(swaps)) expect(result.status).toBe('swapped');
-    await eventually(async () => expect(heard.length).toBeGreaterThan(0));
+    const notices = swaps.map((_, nth) =>
+      noticeOf({ tenant: 't', storageName: 'k', key: `key-${nth}` }),
+    );
+    await eventually(async () =>
+      expect(new Set(heard.flatMap(decodeNotices))).toEqual(new Set(notices)),
+    );
     const sql = 'select count(distinct xid)::int as batches, count(*)::int as changes from changes';
     const [found] = await cluster.query<{ batches: number; changes: number }>(first!.id, sql);
     expect(found!.changes).toBe(count);
     expect(found!.batches).toBeLessThan(count / 2);
     expect(heard.length).toBeLessThanOrEqual(found!.batches);
-    expect(new Set(heard)).toEqual(new Set(['']));
   } finally {
     await replica.close();
     await listener.end();

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Connection } from '../../src/replication/replica/postgres/connection/connection.ts';
 import { ChangeNotifier } from '../../src/replication/replica/postgres/changes/change-notifier.ts';
+import { decodeNotices, noticeOf } from '../../src/replication/replica/write-notice.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
 /** Returns the notifications and listener checks in each second of steady writes. */
@@ -18,7 +19,7 @@ async function sentWhile(hasListener: (atMs: number) => boolean, seconds: number
   });
   for (let second = 0; second < seconds; second += 1) {
     for (let ms = 0; ms < 1_000; ms += 1) {
-      notifier.schedule();
+      notifier.schedule([{ key: 't\0k\0a' }]);
       clock.pass(1);
       await Promise.resolve();
       await Promise.resolve();
@@ -31,6 +32,24 @@ async function sentWhile(hasListener: (atMs: number) => boolean, seconds: number
   expect(clock.timers).toBe(0);
   return counts;
 }
+
+test('a notification lists each written key once, or none if they are too many', async () => {
+  const clock = new ManualClock();
+  const payloads = [];
+  const notifier = new ChangeNotifier(clock, async (wake) => void payloads.push(wake.values()[1]));
+  const names = Array.from({ length: 257 }, (_, nth) => `key ${nth}`);
+  for (const keys of [['a', 'b', 'a'], names, names.slice(1)]) {
+    notifier.schedule(keys.map((key) => ({ key: `t\0k\0${key}` })));
+    clock.pass(10);
+  }
+  const notices = (keys) => keys.map((key) => noticeOf({ tenant: 't', storageName: 'k', key }));
+  expect(payloads.map(decodeNotices)).toEqual([
+    notices(['a', 'b']),
+    undefined,
+    notices(names.slice(1)),
+  ]);
+  expect(payloads[2].length).toBeLessThan(8_000);
+});
 
 test('notifies four times per second while there are no listeners', async () => {
   const [first, second] = await sentWhile(() => false, 2);

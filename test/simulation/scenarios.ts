@@ -116,7 +116,9 @@ export const scenarios: readonly Scenario[] = [
   ...[range, handoff, sloppy, outages, strays].map((scenario) =>
     moving(scenario, { initialMembers: 4 }),
   ),
-  ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
+  ...[quorum, linearizable, leader, session, changes, changesOfKeys, range].map((scenario) =>
+    cutting(scenario),
+  ),
   moving(indexes, { slowness: 2 }),
   singleMoving,
   stallsMoving,

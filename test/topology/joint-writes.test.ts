@@ -1,6 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { seenNothing } from '../../src/replication/causality/cell.ts';
 import { uncertainName } from '../../src/replication/causality/write-id.ts';
+import { MoveHistory } from '../../src/data/feed/keyspaces/moves.ts';
 import { Cluster } from '../../src/data/metadata/cluster/cluster.ts';
 import { write } from '../../src/replication/coordinator/write/write.ts';
 import { writeLww } from '../../src/replication/coordinator/write/write-lww.ts';
@@ -98,7 +99,8 @@ test('a gateway that skipped the epochs of a move notifies its subscriptions', (
   const at = (epoch) => createTopology({ epoch, members: [{ id: 'a' }] });
   const cluster = new Cluster(at(1), []);
   const told = [];
-  cluster.onMoved(() => told.push(cluster.topology.epoch));
+  const moves = new MoveHistory(() => cluster.topology.epoch);
+  cluster.onAdopted((before, after) => moves.record(before, after) && told.push(after.epoch));
   for (const epoch of [2, 5]) cluster.adopt(at(epoch));
   expect(told).toEqual([5]);
 });

@@ -17,6 +17,24 @@ export interface AssembledFeed {
   close(): Promise<void>;
 }
 
+/** Returns what the feed needs to know about placement. */
+export function feedTopology({ cluster }: AssembledStore) {
+  return {
+    epoch: () => cluster.topology.epoch,
+    onAdopted: (listener) => cluster.onAdopted(listener),
+    refreshTopology: () => cluster.refresh(),
+    isClearing: () => cluster.topology.move?.stage === 'NEW',
+    isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
+    placementOf: (keyspace) => cluster.servingPlacement(keyspace),
+    replicasOf: (keyspace, key) =>
+      cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
+    regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
+    region: cluster.region,
+    isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
+    canServe: (id) => cluster.replica(id)?.votes === true,
+  } satisfies Partial<FeedDeps>;
+}
+
 export function openFeed(deps: {
   clock: Clock;
   random: Random;
@@ -28,7 +46,7 @@ export function openFeed(deps: {
   connections: Connections;
 }): AssembledFeed {
   const { clock, random, config, log, metrics, assembled, store, connections } = deps;
-  const { cluster, signer } = assembled;
+  const { signer } = assembled;
   const sources = () => connections.sources;
   const feed = createFeed({
     // Use cluster time, because the feed evaluates expiry.
@@ -39,15 +57,7 @@ export function openFeed(deps: {
     signer,
     sources,
     store,
-    epoch: () => cluster.topology.epoch,
-    isClearing: () => cluster.topology.move?.stage === 'NEW',
-    isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
-    onMoved: (listener) => cluster.onMoved(listener),
-    replicasOf: (keyspace, key) =>
-      cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
-    regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
-    isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
-    localOutages: () => cluster.localOutages,
+    ...feedTopology(assembled),
     sessionAfter: (caller, entry) => signSessionForEntry(signer, caller.tenant, entry),
     settings: {
       queueEvents: config.limits.subscriptionQueue,

@@ -3,6 +3,8 @@ import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import type { Signer } from '../service/signing/signer.ts';
 import type { Caller, Entry, Store } from '../service/store.ts';
 import type { Topology } from '../../replication/placement/membership.ts';
+import type { MoveLog } from '../../replication/placement/move-log.ts';
+import type { Placement } from '../../replication/placement/placement.ts';
 import type { ChangeSource } from '../../replication/replica/change-source.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { heapShareBytes } from '../../base/runtime/heap.ts';
@@ -22,18 +24,26 @@ export interface FeedDeps {
   /** Returns one source for each current replica. */
   readonly sources: () => readonly ChangeSource[];
   readonly store: Pick<Store, 'keyspace' | 'get' | 'getMany' | 'range' | 'find'>;
+  /** Returns the placement that requests use. Default: every source holds every key. */
+  readonly placementOf?: (keyspace: Keyspace) => Placement;
   /** Returns the IDs of the key's primaries. */
   readonly replicasOf: (keyspace: Keyspace, key: string) => readonly string[];
   /** Returns the key's regional quorums, or undefined if its keyspace has no regions. Default: always undefined. */
   readonly regionsOf?: (keyspace: Keyspace, key: string) => RegionQuorums | undefined;
   /** Reports whether a replica is in another region than this gateway. Default: false. */
   readonly isRemote?: (replica: string) => boolean;
-  /** Returns how many members of this gateway's region cannot serve reads. Default: always 0. */
-  readonly localOutages?: () => number;
+  /** This gateway's region. */
+  readonly region?: string | undefined;
+  /** Reports whether a replica can serve reads. Default: true. */
+  readonly canServe?: (replica: string) => boolean;
   /** Default: always 0. */
   readonly epoch?: () => number;
-  /** Registers a listener for topology changes after which data may be on other replicas. */
-  readonly onMoved?: (listener: (before: Topology, after: Topology) => void) => void;
+  /** Registers a listener for every change of the topology. */
+  readonly onAdopted?: (listener: (before: Topology, after: Topology) => void) => void;
+  /** Reloads the topology, if it can be read. */
+  readonly refreshTopology?: () => Promise<void>;
+  /** Returns the move log of the current topology, if it has one. */
+  readonly moveLog?: () => MoveLog | undefined;
   /** Reports whether a move in progress changes the key's replicas. Default: false. */
   readonly isMoving?: (keyspace: Keyspace, key: string) => boolean;
   /** Returns whether keys that have moved are still being cleared from their old replicas. Default: false. */

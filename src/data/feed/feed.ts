@@ -23,7 +23,7 @@ export type { FeedSettings } from './feed-options.ts';
 const searchLimits = { maxRunning: 4, maxQueued: 100 };
 
 export interface RunningFeed extends Feed {
-  /** The hub over all replicas. It is exposed for tests. */
+  /** The hub over all regions. It is exposed for tests. */
   readonly hub: Hub;
   readonly memory: FeedMemory;
   /** Call it after replicas were added or removed. */
@@ -35,15 +35,17 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   const settings = { ...feedDefaults, ...deps.settings };
   const { hub, localHub } = createHubs(deps, settings);
   const bookmarks = new BookmarkScheduler(clock, settings.bookmarkMs);
-  const moves = new MoveHistory(epoch);
+  const moves = new MoveHistory(epoch, deps.moveLog);
   const memory = new FeedMemory(settings.memoryBytes);
   const shared = { deps, settings, memory, hub, localHub, bookmarks, moves, epoch };
   const keyspaces = new KeyspaceWatch({ clock, store, everyMs: settings.keyspacePollMs });
   const searchLimiter = new Limiter(searchLimits);
   const followers = new Set<KeyspaceFollower>();
-  deps.onMoved?.((before, after) => {
+  deps.onAdopted?.((before, after) => {
     const step = moves.record(before, after);
-    for (const follower of followers) follower.onMove(step);
+    // A split leaves every key on its replicas.
+    if (!step && !after.move && after.epoch > before.epoch) return;
+    for (const follower of followers) follower.relocate(step);
   });
   return {
     hub,
@@ -67,6 +69,8 @@ export function createFeed(deps: FeedDeps): RunningFeed {
       const stopWatching = keyspaces.watch(caller, keyspace.name, (now) => follower.update(now));
       followers.add(follower);
       metrics.subscriptions.inc();
+      // The cursor may come from a gateway that is ahead. Only its topology can tell whether the keys have moved.
+      if (first.resumedEpoch > epoch()) await deps.refreshTopology?.();
       await start(first, settings.readyMs).catch((error: unknown) =>
         follower.throw(error as Error),
       );

@@ -1,4 +1,5 @@
 import type { Cell } from '../causality/cell.ts';
+import type { WriteNotice } from './write-notice.ts';
 
 /**
  * A replica's change log, read in windows.
@@ -18,11 +19,11 @@ import type { Cell } from '../causality/cell.ts';
 export interface ChangeSource {
   readonly id: string;
   /**
-   * Opens a dedicated session. `onWake` is called when there may be new changes; setting it adds work for writers.
-   * `onLost` is called if the session ends unexpectedly.
+   * Opens a dedicated session. `onWake` is called when there may be new changes, with their keys if the writer has
+   * listed them; setting it adds work for writers. `onLost` is called if the session ends unexpectedly.
    */
   open(events: {
-    readonly onWake?: (() => void) | undefined;
+    readonly onWake?: ((notices?: readonly WriteNotice[]) => void) | undefined;
     readonly onLost: () => void;
   }): Promise<ChangeSession>;
   /** Deletes old rows in batches of `stepRows` and returns how many. Returns 0 if another gateway is trimming. */
@@ -110,6 +111,7 @@ export interface LogStart {
 }
 
 export interface ChangeFilter {
+  /** They may overlap. The array must not change once it has been used. */
   readonly ranges: readonly KeyRange[];
   /** Also selects rows of these keyspaces that match the Bloom filter or have no token. Runs on the replica. */
   readonly keyFilter?: KeyFilter | undefined;

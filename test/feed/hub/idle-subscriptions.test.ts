@@ -14,6 +14,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 import { chain, changeOf } from '../support.ts';
 
 const nowhere = { incarnation: 'i', seen: '1:1:' };
+const heldBy = (...replicas: string[]) => ({ replicas, of: () => replicas });
 
 /** A fake change log that counts its reads. */
 class CountedLog implements ChangeSource {
@@ -83,6 +84,7 @@ async function costBeside(idle: number): Promise<object> {
     const key = `quiet${index}`;
     const selector = { tenant: 't', storageName: 'k', key, from: key, to: `${key}\u0001` };
     const subscriber: Subscriber = {
+      holders: heldBy('a', 'b'),
       onJoined: () => undefined,
       deliver: () => undefined,
       onGap: () => undefined,
@@ -129,6 +131,7 @@ async function following(key: string) {
   });
   const delivered: string[] = [];
   hub.attach({
+    holders: heldBy('a'),
     selector: { tenant: 't', storageName: 'k', key, from: key, to: `${key}\u0001` },
     onJoined: () => undefined,
     deliver: (_, change) => void delivered.push(change.key),

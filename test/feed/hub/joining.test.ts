@@ -18,7 +18,8 @@ function attach() {
   const sources = () => [{ id: 'replica-1', open: () => opening }];
   const random = seededRandom(1);
   const hub = new Hub({ clock, random, log: silentLog, sources, maxQueuedCatchUps: 1 });
-  const subscriber = { selector: { tenant: 'acme', storageName: 'carts' }, onJoined() {} };
+  const selector = { tenant: 'acme', storageName: 'carts', from: '' };
+  const subscriber = { selector, holders: { replicas: ['replica-1'] }, onJoined() {} };
   hub.attach(subscriber);
   return { clock, joined: hub.waitUntilJoined(subscriber, 3_000), respond: () => resolve(session) };
 }

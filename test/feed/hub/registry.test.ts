@@ -83,16 +83,6 @@ describe('results', () => {
     }
     expect(() => checkAgainstScan(() => new Sorted())).toThrow('Property failed');
   });
-
-  test('a keyspace is read in full only while it has a range subscription', () => {
-    const registry = new SubscriberRegistry();
-    const ofPrefix = { selector: parseSelector(keyspace, { prefix: 'a' }) };
-    registry.add({ selector: parseSelector(keyspace, { key: 'a' }) });
-    registry.add(ofPrefix);
-    expect(registry.wanted()).toMatchObject({ ranges: [keyspace], keyFilter: { keyspaces: [] } });
-    registry.remove(ofPrefix);
-    expect(registry.wanted()).toMatchObject({ ranges: [], keyFilter: { keyspaces: [keyspace] } });
-  });
 });
 
 describe('with 4,096 subscribers on their own prefixes', () => {

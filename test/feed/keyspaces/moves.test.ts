@@ -95,7 +95,8 @@ test('a range move affects only subscriptions that overlap the range', () => {
   const step = new MoveHistory(() => 1).record(moving(3, 'JOINT'), moving(4, 'NEW'));
   const affects = (from, to) =>
     step.affects({ keyspace: { ...keyspace, partitioner: 'RANGE' }, selector: { from, to } });
-  expect([affects('a', 'c'), affects('a', 'n'), affects('x'), step.affects(whole)]).toEqual([
+  const other = { ...whole, keyspace: { ...keyspace, storageName: 'other' } };
+  expect([affects('a', 'c'), affects('a', 'n'), affects('x'), step.affects(other)]).toEqual([
     false,
     true,
     true,
@@ -105,8 +106,8 @@ test('a range move affects only subscriptions that overlap the range', () => {
 
 test('keys may have moved away and back while a gateway missed four epochs', () => {
   const history = new MoveHistory(() => 1);
-  const affects = (epoch) => history.record(at(1), at(epoch)).affects(whole);
-  expect([affects(4), affects(5)]).toEqual([false, true]);
+  const affects = (epoch) => history.record(at(1), at(epoch))?.affects(whole);
+  expect([affects(2), affects(4), affects(5)]).toEqual([undefined, false, true]);
 });
 
 test('a cursor that the history does not cover may have moved', () => {
@@ -115,8 +116,8 @@ test('a cursor that the history does not cover may have moved', () => {
   epoch = 12;
   const hasMoved = (since) => history.mayHaveMovedSince(since, whole);
   expect([9, 10, 12, 13].map(hasMoved)).toEqual([true, false, false, true]);
-  for (; epoch < 100; epoch++) history.record(at(epoch), at(epoch + 1));
-  expect([10, 90].map(hasMoved)).toEqual([true, false]);
+  for (; epoch < 200; epoch += 2) history.record(at(epoch), at(epoch + 2));
+  expect([10, 190].map(hasMoved)).toEqual([true, false]);
 });
 
 test.each(['JOINT', 'NEW'])('a key is moving in %s only if its replicas change', (stage) => {

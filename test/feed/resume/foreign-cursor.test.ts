@@ -40,7 +40,7 @@ function feedThat(more: object, ids: readonly string[] = ['a', 'b', 'c']): Feed 
     signer: createSigner(['the key that both clusters share']),
     sources: () => sources,
     store: {
-      keyspace: async () => ({ ...keyspaceDefaults, name: 'k', storageName: 'k' }),
+      keyspace: async () => ({ ...keyspaceDefaults, tenant: 't', name: 'k', storageName: 'k' }),
     } as never,
     replicasOf: () => ids,
     sessionAfter: () => '',
@@ -71,19 +71,26 @@ test('a cursor from another cluster resumes with a gap', async () => {
 });
 
 // Copies are not logged, so the new replicas never confirm the states that they received.
+// In epochs that the gateway skipped, the keys may have been on replicas whose logs it did not read.
 test.each([
-  ['QUORUM', 'FeedGap'],
-  ['ONE', 'FeedBookmark'],
-] as const)('a subscription at %s gets a %s after data has moved', async (consistency, name) => {
-  const moved = [];
-  const feed = feedThat({ onMoved: (listener) => moved.push(listener) });
-  const events = await feed.subscribe({ tenant: 't' }, { keyspace: 'k', consistency });
-  await events.next();
-  for (const tell of moved) tell({ epoch: 1 }, { epoch: 9 });
-  expect((await events.next()).value.__typename).toBe(name);
-  await events.return?.();
-  await feed.close();
-});
+  ['QUORUM', 'FeedGap', 2],
+  ['ONE', 'FeedBookmark', 2],
+  ['ONE', 'FeedGap', 9],
+] as const)(
+  'a subscription at %s gets a %s after a move that ends in epoch %i',
+  async (consistency, name, epoch) => {
+    const moved = [];
+    const feed = feedThat({ onAdopted: (listener) => moved.push(listener) });
+    const events = await feed.subscribe({ tenant: 't' }, { keyspace: 'k', consistency });
+    await events.next();
+    const copies = (count) => ({ members: [], copies: { 't/k': count } });
+    const before = { epoch: 1, ...copies(2), move: { ...copies(3), stage: 'NEW' } };
+    for (const tell of moved) tell(before, { epoch, ...copies(3) });
+    expect((await events.next()).value.__typename).toBe(name);
+    await events.return?.();
+    await feed.close();
+  },
+);
 
 // Confirmations from a key's old replicas do not count after it has moved.
 test.each([

@@ -22,8 +22,8 @@ async function subscribed(need: number, options = {}) {
     ...clock,
   });
   const subscription = new Subscription({
+    holders: { replicas },
     hub: {
-      replicas,
       attach: (subscriber) => replicas.forEach((replica) => subscriber.onJoined(replica, position)),
       waitUntilJoined: async () => replicas.length,
       sideSession: async () => ({}),

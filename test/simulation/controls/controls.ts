@@ -16,7 +16,7 @@ import { lateMint, mintOnNewDisk } from '../scripts/minting.ts';
 import { fencedWriteReturns, readDuringResolution } from '../scripts/resolving.ts';
 import { readAfterUnlistedVersion, readOfSecondDependency } from '../scripts/sessions.ts';
 import type { Defects } from './defects.ts';
-import { forgetfulFeed, losingFeed, reorderingFeed, unsteadyFeed } from './feeds.ts';
+import { forgetfulFeed, losingFeed, onOldReplicas, reorderingFeed, unsteadyFeed } from './feeds.ts';
 import {
   AbsentLink,
   CollectingLink,
@@ -470,6 +470,11 @@ export const controls: readonly Control[] = [
     scenario: 'changes-of-keys',
     script: secondSubscriber,
     defects: () => ({ log: withFirstKeyFilter }),
+  },
+  {
+    name: 'a subscription stays on the old replicas',
+    scenario: 'changes-of-keys-cutting',
+    defects: () => ({ feedTopology: onOldReplicas }),
   },
   {
     name: 'a log that came with a dump is read as if its server had written it',

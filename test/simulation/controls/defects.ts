@@ -1,6 +1,7 @@
 import type { AssembledStore, StoreOptions } from '../../../src/app/assembly/store.ts';
 import type { Store } from '../../../src/data/service/store.ts';
 import type { Feed } from '../../../src/data/feed/feed.ts';
+import type { FeedDeps } from '../../../src/data/feed/feed-options.ts';
 import type { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { ChangeSource } from '../../../src/replication/replica/change-source.ts';
 import type { Replica } from '../../../src/replication/replica/replica.ts';
@@ -34,6 +35,8 @@ export interface Defects {
   readonly log?: (source: ChangeSource) => ChangeSource;
   /** Wraps the feed. */
   readonly feed?: (feed: Feed, world: World) => Feed;
+  /** Overrides what a gateway's feed knows about placement. */
+  readonly feedTopology?: (real: Required<Pick<FeedDeps, 'placementOf'>>) => Partial<FeedDeps>;
   /** Overrides store options, for example to disable a consensus rule. */
   readonly parts?: Partial<StoreOptions>;
   /** Disables the simulator's anti-entropy. */

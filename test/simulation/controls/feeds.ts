@@ -1,4 +1,5 @@
 import type { ChangeEvent, Feed } from '../../../src/data/feed/feed.ts';
+import type { Defects } from './defects.ts';
 
 /** Drops every fifth change. */
 export function losingFeed(feed: Feed): Feed {
@@ -66,6 +67,18 @@ export function reorderingFeed(feed: Feed): Feed {
     },
   };
 }
+
+/** Keeps the first placement of each keyspace, so subscriptions read the logs of replicas that their keys have left. */
+export const onOldReplicas: Defects['feedTopology'] = ({ placementOf }) => {
+  const first = new Map<string, ReturnType<typeof placementOf>>();
+  return {
+    placementOf(keyspace) {
+      const id = `${keyspace.tenant}/${keyspace.storageName}`;
+      if (!first.has(id)) first.set(id, placementOf(keyspace));
+      return first.get(id)!;
+    },
+  };
+};
 
 function iteratorOf(
   next: () => Promise<IteratorResult<ChangeEvent>>,

@@ -17,6 +17,7 @@ import type { CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import { mayContain } from '../../../src/replication/replica/key-bloom-filter.ts';
 import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
+import { noticeOf } from '../../../src/replication/replica/write-notice.ts';
 import { toPollResult } from '../../support/memory-replica/memory-rows.ts';
 import type { Link } from './link.ts';
 import type { Process } from './process.ts';
@@ -38,8 +39,8 @@ export function changeSource(process: Process, server: Server, link: Link): Chan
       const session = new MemoryChangeSession({ process, server, link, onLost });
       await session.head();
       if (onWake)
-        server.onLogged(() => {
-          if (session.isWoken) process.clock.after(5, onWake);
+        server.onLogged((refs) => {
+          if (session.isWoken) process.clock.after(5, () => onWake(refs.map(noticeOf)));
         });
       return session;
     },

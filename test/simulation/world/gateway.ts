@@ -1,4 +1,5 @@
 import { assembleAccess } from '../../../src/app/assembly/access.ts';
+import { feedTopology } from '../../../src/app/assembly/feed.ts';
 import { Mirrors } from '../../../src/app/assembly/mirrors.ts';
 import {
   assembleStore,
@@ -10,7 +11,6 @@ import { silentLog } from '../../../src/base/runtime/log.ts';
 import { createMetrics } from '../../../src/base/runtime/metrics.ts';
 import type { Random } from '../../../src/base/runtime/random.ts';
 import { createFeed, type Feed, type FeedSettings } from '../../../src/data/feed/feed.ts';
-import { isKeyMoving } from '../../../src/data/feed/keyspaces/moves.ts';
 import { startTrimming } from '../../../src/data/feed/trim.ts';
 import type { Defects } from '../controls/defects.ts';
 import { changeSource } from './change-log.ts';
@@ -128,7 +128,8 @@ export class Gateway {
 
   #openFeed(world: World, random: Random): Feed {
     const { process } = this;
-    const { store, cluster, signer } = this.assembled;
+    const { store, signer } = this.assembled;
+    const topology = feedTopology(this.assembled);
     const { defects } = world.options;
     const { settings, trimAfterMs } = world.options.feed(world, this.name);
     const all = world.servers.map((server) =>
@@ -151,15 +152,8 @@ export class Gateway {
       signer,
       sources: () => sources,
       store,
-      epoch: () => cluster.topology.epoch,
-      isClearing: () => cluster.topology.move?.stage === 'NEW',
-      isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
-      onMoved: (listener) => cluster.onMoved(listener),
-      replicasOf: (keyspace, key) =>
-        cluster.placeKey(keyspace, key).targets.map(({ replica }) => replica.id),
-      regionsOf: (keyspace, key) => cluster.placeKey(keyspace, key).regions,
-      isRemote: (id) => cluster.isRemote(cluster.replica(id) ?? {}),
-      localOutages: () => cluster.localOutages,
+      ...topology,
+      ...defects.feedTopology?.(topology),
       sessionAfter: () => '',
       settings: {
         ...{ pollMs: 120, readyMs: 600, lingerMs: 300, bookmarkMs: 400, skewMs: 500 },

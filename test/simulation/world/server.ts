@@ -1,3 +1,4 @@
+import type { CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import type { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import type { MemorySnapshot } from '../../support/memory-replica/memory-rows.ts';
 import type { Random } from '../../../src/base/runtime/random.ts';
@@ -49,7 +50,7 @@ export class Server {
   readonly standbys = new Map<string, Standby>();
   /** Callbacks waiting for each transaction to end. */
   readonly #awaited = new Map<Transaction, (() => void)[]>();
-  readonly #listeners: (() => void)[] = [];
+  readonly #listeners: ((refs: readonly CellRef[]) => void)[] = [];
   #afterChange: (() => void) | undefined;
 
   constructor(
@@ -121,7 +122,7 @@ export class Server {
   }
 
   /** Calls `task` after every change from now on. */
-  onLogged(task: () => void): void {
+  onLogged(task: (refs: readonly CellRef[]) => void): void {
     this.#listeners.push(task);
   }
 
@@ -219,15 +220,15 @@ export class Server {
       ...{ xid, atMs, seq: at === 0 ? seq : this.log.draw() },
     }));
     this.log.end(xid, rows);
-    if (rows.length > 0) this.#notifyListeners();
+    if (rows.length > 0) this.#notifyListeners(rows.map(({ ref }) => ref));
     holders.shift();
     const next = holders.at(0);
     if (next) this.#hold(next);
     else this.#locks.delete(key);
   }
 
-  #notifyListeners(): void {
-    for (const task of this.#listeners) task();
+  #notifyListeners(refs: readonly CellRef[]): void {
+    for (const task of this.#listeners) task(refs);
     this.#afterChange?.();
     this.#afterChange = undefined;
   }

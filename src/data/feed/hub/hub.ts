@@ -1,4 +1,5 @@
 import type {
+  Change,
   ChangedKey,
   ChangePage,
   ChangePosition,
@@ -14,20 +15,21 @@ import { CausalOrder, toLogItems, type ReleasedItem } from './causal-order.ts';
 import { QueryRouter } from './query-router.ts';
 import { RecentChangesBatcher } from './recent-changes-batcher.ts';
 import { SubscriberRegistry } from './registry.ts';
+import { ReplicaFilter } from './replica-filter.ts';
 import type { Subscriber } from './subscriber.ts';
-import { Tail } from './tail.ts';
+import { Tail, type TailEvents } from './tail.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
 
 export interface HubOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Called when the tails start, when a side session opens, and by `sourcesChanged`. */
+  /** Called when a tail starts, when a side session opens, and by `sourcesChanged`. */
   readonly sources: () => readonly ChangeSource[];
   readonly pollMs?: number | undefined;
   /** How long a page may wait for the other replicas' tails. Default: 250. */
   readonly holdMs?: number | undefined;
-  /** How long the tails keep running after the last subscription closes. Default: 5000. */
+  /** How long a tail keeps running after its last subscription has left. Default: 5000. */
   readonly lingerMs?: number | undefined;
   readonly maxQueuedCatchUps: number;
 }
@@ -39,8 +41,8 @@ const joinStepMs = 1_000;
 interface Member {
   readonly subscriber: Subscriber;
   /**
-   * For each replica, the number of reads that had started when the subscriber attached. It joins at the end of a
-   * window that starts later.
+   * For each of its replicas, the number of reads that had started when the subscriber attached. It joins at the end
+   * of a window that starts later.
    */
   readonly readsAtAttach: Map<string, number>;
   readonly joined: Set<string>;
@@ -48,18 +50,26 @@ interface Member {
   onTailChange: () => void;
 }
 
+/** A replica that subscriptions follow, or followed within `lingerMs`. */
+interface Followed {
+  readonly filter: ReplicaFilter;
+  /** The members that have not joined the tail yet. Avoids scanning all members after every window. */
+  readonly unjoined: Set<Member>;
+  cancelLinger?: Cancel | undefined;
+}
+
 /**
- * Tails every replica's change log and dispatches the changes to this gateway's subscriptions. All subscriptions share
- * one tail per replica, which runs only while there are subscriptions.
+ * Tails the replicas' change logs and dispatches the changes to this gateway's subscriptions. They share one tail per
+ * replica, which runs only while the replica holds keys that they follow.
  */
 export class Hub {
   readonly #options: HubOptions;
   readonly #members = new Map<Subscriber, Member>();
   readonly #registry = new SubscriberRegistry<Subscriber>();
+  readonly #followed = new Map<string, Followed>();
+  /** A followed replica has a tail if it is among the sources. */
   readonly #tails = new Map<string, Tail>();
   readonly #sideSessions = new Map<string, Promise<ChangeSession>>();
-  /** The members that have not joined each replica's tail yet. Avoids scanning all members after every window. */
-  readonly #unjoined = new Map<string, Set<Member>>();
   readonly #dispatched = new Map<string, ChangePosition>();
   /**
    * Limits the log reads that subscriptions make to catch up. Thousands may start together, and without a limit their
@@ -73,7 +83,8 @@ export class Hub {
   readonly #isWanted = (key: ChangedKey): boolean => this.#registry.has(key);
   #order = new CausalOrder();
   #cancelHoldTimer: Cancel | undefined;
-  #cancelLingerTimer: Cancel | undefined;
+  /** The highest read number of any tail that has stopped. Its pages may still wait for their turn. */
+  #lastRead = 0;
 
   constructor(options: HubOptions) {
     this.#options = options;
@@ -93,6 +104,7 @@ export class Hub {
     return this.#registry.size;
   }
 
+  /** The replicas that have a tail. */
   get replicas(): readonly string[] {
     return [...this.#tails.keys()];
   }
@@ -107,21 +119,20 @@ export class Hub {
   }
 
   attach(subscriber: Subscriber): void {
-    this.#cancelLingerTimer?.();
-    this.#cancelLingerTimer = undefined;
-    this.#registry.add(subscriber); // First, so that the tails' next window includes its keyspace.
-    if (this.#tails.size === 0) this.#startTails(this.#options.sources());
-    const readsAtAttach = new Map(
-      Array.from(this.#tails.values(), (tail) => [tail.id, tail.readsStarted]),
-    );
-    const member: Member = {
+    this.#registry.add(subscriber);
+    this.#members.set(subscriber, {
       subscriber,
-      readsAtAttach,
+      readsAtAttach: new Map(),
       joined: new Set(),
       onTailChange: () => undefined,
-    };
-    this.#members.set(subscriber, member);
-    for (const tail of this.#tails.values()) this.#enqueueJoin(member, tail);
+    });
+    this.relocate(subscriber);
+  }
+
+  /** Makes an attached subscriber join the replicas that it has gained, and leave those that it has lost. */
+  relocate(subscriber: Subscriber): void {
+    const member = this.#members.get(subscriber);
+    if (member) this.#follow(member, subscriber.holders.replicas);
   }
 
   detach(subscriber: Subscriber): void {
@@ -129,17 +140,11 @@ export class Hub {
     if (!member) return;
     this.#members.delete(subscriber);
     this.#registry.remove(subscriber);
-    for (const waiting of this.#unjoined.values()) waiting.delete(member);
-    member.onTailChange();
-    if (this.#members.size > 0) return;
-    this.#cancelLingerTimer?.();
-    this.#cancelLingerTimer = this.#options.clock.after(this.#options.lingerMs ?? 5000, () =>
-      this.#stopTails(),
-    );
+    this.#follow(member, []);
   }
 
   /**
-   * Waits until the subscriber has joined the tail of every reachable replica, or for `timeoutMs`. Returns the number
+   * Waits until the subscriber has joined the tails of its reachable replicas, or for `timeoutMs`. Returns the number
    * of tails joined. It joins the others when they respond.
    */
   async waitUntilJoined(subscriber: Subscriber, timeoutMs: number): Promise<number> {
@@ -148,9 +153,11 @@ export class Hub {
     for (;;) {
       const member = this.#members.get(subscriber);
       if (!member) return 0;
-      const isWaiting = [...this.#tails.values()].some(
-        (tail) => !member.joined.has(tail.id) && !tail.isDown,
-      );
+      const isWaiting = member.readsAtAttach
+        .keys()
+        .some(
+          (replica) => !member.joined.has(replica) && this.#tails.get(replica)?.isDown === false,
+        );
       const nowMs = clock.monotonicMs();
       const remainingMs = deadlineMs - nowMs;
       if (!isWaiting || remainingMs <= 0) return member.joined.size;
@@ -164,11 +171,7 @@ export class Hub {
   /** Detaches the subscriber from one tail, and joins it again at the end of a window that starts after this call. */
   rejoin(subscriber: Subscriber, replica: string): void {
     const member = this.#members.get(subscriber);
-    const tail = this.#tails.get(replica);
-    if (!member || !tail) return;
-    member.joined.delete(replica);
-    member.readsAtAttach.set(replica, tail.readsStarted);
-    this.#enqueueJoin(member, tail);
+    if (member?.readsAtAttach.has(replica)) this.#enqueueJoin(member, replica);
   }
 
   /** Returns a shared second connection to the replica, for reading past changes without blocking the tail. */
@@ -176,7 +179,8 @@ export class Hub {
     const open = this.#sideSessions.get(replica);
     if (open) return open;
     // The caller's subscription has ended in the meantime, and nothing would close a new connection.
-    if (this.#tails.size === 0) return Promise.reject(new Error('the change feed has stopped'));
+    if (!this.#followed.has(replica))
+      return Promise.reject(new Error(`the change feed has stopped reading replica "${replica}"`));
     const source = this.#options.sources().find(({ id }) => id === replica);
     if (!source) return Promise.reject(new Error(`unknown replica "${replica}"`));
     const evict = (): void => {
@@ -196,89 +200,124 @@ export class Hub {
 
   /** Starts and stops tails after replicas were added or removed, keeping subscriptions open. */
   sourcesChanged(): void {
-    if (this.#tails.size === 0) return;
     const sources = this.#options.sources();
-    const added = sources.filter(({ id }) => !this.#tails.has(id));
-    for (const tail of [...this.#tails.values()])
-      if (sources.every(({ id }) => id !== tail.id)) this.#stopTail(tail);
-    this.#startTails(added);
-    for (const { id } of added)
-      for (const member of this.#members.values()) this.#enqueueJoin(member, this.#tails.get(id));
+    for (const replica of this.#followed.keys()) {
+      const hasSource = sources.some(({ id }) => id === replica);
+      if (hasSource === this.#tails.has(replica)) continue;
+      if (hasSource) this.#startTail(replica);
+      else this.#stopTail(replica);
+      for (const subscriber of this.#members.keys()) this.rejoin(subscriber, replica);
+    }
   }
 
   close(): void {
-    this.#cancelLingerTimer?.();
-    this.#stopTails();
-  }
-
-  #enqueueJoin(member: Member, tail: Tail | undefined): void {
-    if (!tail) return;
-    const waiting = this.#unjoined.get(tail.id) ?? new Set();
-    this.#unjoined.set(tail.id, waiting.add(member));
-    tail.wake();
-  }
-
-  #startTails(sources: readonly ChangeSource[]): void {
-    const { clock, random, log, pollMs = 500 } = this.#options;
-    const options = {
-      clock,
-      random,
-      log,
-      pollMs,
-      minIntervalMs: 3,
-      maxIdleIntervalMs: 25,
-      maxBackoffMs: 5000,
-    };
-    const events = {
-      wanted: () => ({ ...this.#registry.wanted(), wanted: this.#isWanted }),
-      onPage: (tail: Tail, page: ChangePage, window: number) => this.#onPage(tail, page, window),
-      onLost: (tail: Tail) => this.#onTailLost(tail),
-    };
-    const tails = sources.map((source) => new Tail(source, options, events));
-    for (const tail of tails) this.#tails.set(tail.id, tail);
-    for (const tail of tails) tail.start();
-  }
-
-  #stopTail(tail: Tail): void {
-    tail.stop();
-    this.#tails.delete(tail.id);
-    this.#unjoined.delete(tail.id);
-    this.dropSideSession(tail.id);
-    this.#onTailLost(tail);
-  }
-
-  #stopTails(): void {
-    for (const tail of this.#tails.values()) tail.stop();
-    this.#tails.clear();
-    for (const replica of this.#sideSessions.keys()) this.dropSideSession(replica);
-    this.#cancelHoldTimer?.();
-    this.#cancelHoldTimer = undefined;
-    this.#dispatched.clear();
     this.#order = new CausalOrder();
+    for (const replica of this.#followed.keys()) this.#forget(replica);
+  }
+
+  #follow(member: Member, replicas: readonly string[]): void {
+    for (const replica of member.readsAtAttach.keys())
+      if (!replicas.includes(replica)) this.#leave(member, replica);
+    for (const replica of replicas)
+      if (!member.readsAtAttach.has(replica)) this.#enter(member, replica);
+    member.onTailChange();
+  }
+
+  #enter(member: Member, replica: string): void {
+    const followed: Followed = this.#followed.get(replica) ?? {
+      filter: new ReplicaFilter(() => this.#registry.bloomFilter),
+      unjoined: new Set(),
+    };
+    this.#followed.set(replica, followed);
+    followed.cancelLinger?.();
+    followed.cancelLinger = undefined;
+    followed.filter.add(member.subscriber.selector);
+    if (!this.#tails.has(replica)) this.#startTail(replica);
+    this.#enqueueJoin(member, replica);
+  }
+
+  #leave(member: Member, replica: string): void {
+    const { clock, lingerMs = 5000 } = this.#options;
+    member.readsAtAttach.delete(replica);
+    member.joined.delete(replica);
+    const followed = this.#followed.get(replica);
+    followed?.unjoined.delete(member);
+    followed?.filter.remove(member.subscriber.selector);
+    if (followed?.filter.isEmpty)
+      followed.cancelLinger ??= clock.after(lingerMs, () => this.#forget(replica));
+  }
+
+  #forget(replica: string): void {
+    this.#followed.get(replica)?.cancelLinger?.();
+    this.#followed.delete(replica);
+    this.#stopTail(replica);
+  }
+
+  #enqueueJoin(member: Member, replica: string): void {
+    const tail = this.#tails.get(replica);
+    member.joined.delete(replica);
+    member.readsAtAttach.set(replica, tail?.readsStarted ?? this.#lastRead);
+    this.#followed.get(replica)?.unjoined.add(member);
+    tail?.wake();
+  }
+
+  #startTail(replica: string): void {
+    const { clock, random, log, sources, pollMs = 500 } = this.#options;
+    const source = sources().find(({ id }) => id === replica);
+    const filter = this.#followed.get(replica)?.filter;
+    if (!source || !filter) return;
+    const timing = { pollMs, minIntervalMs: 3, maxIdleIntervalMs: 25, maxBackoffMs: 5000 };
+    const events: TailEvents = {
+      wanted: () => ({ ...filter.forRead(), wanted: this.#isWanted }),
+      mayFollow: (notice) => filter.mayFollow(notice),
+      onPage: (from, page, window) => this.#onPage(from, page, window),
+      onLost: () => this.#onTailLost(replica),
+    };
+    const tail = new Tail(
+      source,
+      { clock, random, log, ...timing, lastRead: this.#lastRead },
+      events,
+    );
+    this.#tails.set(replica, tail);
+    tail.start();
+  }
+
+  #stopTail(replica: string): void {
+    const tail = this.#tails.get(replica);
+    tail?.stop();
+    this.#lastRead = Math.max(this.#lastRead, tail?.readsStarted ?? 0);
+    this.#tails.delete(replica);
+    this.#dispatched.delete(replica);
+    this.dropSideSession(replica);
+    this.#onTailLost(replica);
   }
 
   #onPage(tail: Tail, page: ChangePage, window: number): Promise<void> | undefined {
-    const hasChanges = page.kind === 'page' && page.changes.length > 0;
     this.#order.offer(tail.id, {
       items: toLogItems(page, window),
-      needs: hasChanges ? this.#requestReads(tail) : new Map(),
+      needs: this.#requestReads(tail, page.kind === 'page' ? page.changes : []),
     });
     this.#order.markReadFinished(tail.id, tail.readsStarted);
     return this.#drain();
   }
 
-  #requestReads(tail: Tail): ReadonlyMap<string, number> {
+  /** Wakes the other holders of the changed keys. Only their logs can have the states that the changes replaced. */
+  #requestReads(tail: Tail, changes: readonly Change[]): ReadonlyMap<string, number> {
     const needs = new Map<string, number>();
-    for (const other of this.#tails.values()) {
-      if (other === tail || !other.live) continue;
-      needs.set(other.id, other.readsStarted + 1);
-      other.wake();
+    for (const change of changes) {
+      if (needs.size === this.#tails.size - 1) break;
+      for (const replica of this.#registry.anyOfKeyspace(change)?.holders.of(change.key) ?? []) {
+        const other = this.#tails.get(replica);
+        if (other === tail || !other?.live || needs.has(replica)) continue;
+        needs.set(replica, other.readsStarted + 1);
+        other.wake();
+      }
     }
     return needs;
   }
 
-  #onTailLost(tail: Tail): void {
-    this.#order.stopWaitingFor(tail.id);
+  #onTailLost(replica: string): void {
+    this.#order.stopWaitingFor(replica);
     void this.#drain();
     for (const member of this.#members.values()) member.onTailChange();
   }
@@ -308,6 +347,7 @@ export class Hub {
   }
 
   #dispatch({ replica, item, early }: ReleasedItem): void {
+    if (!this.#followed.has(replica)) return;
     switch (item.kind) {
       case 'change': {
         // First, because it can pause, and the dispatch then starts again.
@@ -335,7 +375,7 @@ export class Hub {
   }
 
   #join(replica: string, position: ChangePosition, windowStart: number): void {
-    const waiting = this.#unjoined.get(replica);
+    const waiting = this.#followed.get(replica)?.unjoined;
     if (!waiting || waiting.size === 0) return;
     this.#order.resetEarlyReleases(replica);
     for (const member of [...waiting]) {

@@ -1,23 +1,18 @@
-import type {
-  ChangedKey,
-  ChangeFilter,
-  KeyRange,
-} from '../../../replication/replica/change-source.ts';
+import type { ChangedKey } from '../../../replication/replica/change-source.ts';
 import { refName } from '../../../replication/replica/cell-ref.ts';
 import { KeyBloomFilter } from '../../../replication/replica/key-bloom-filter.ts';
 import { listedKeys, type Selector } from '../selector.ts';
 import { RangeIndex } from '../../../replication/placement/range-index.ts';
 
 interface KeyspaceEntry<T> {
-  readonly range: KeyRange;
+  readonly members: Set<T>;
   readonly rangeMembers: RangeIndex<T>;
-  members: number;
-  liveQueries: number;
+  readonly liveQueries: RangeIndex<T>;
 }
 
 /**
  * Indexes subscriptions by the keys that they follow: a map for listed keys, and a tree per keyspace for ranges. Live
- * queries are only counted, because `QueryRouter` dispatches to them.
+ * queries have a tree of their own, because `QueryRouter` dispatches to them.
  */
 export class SubscriberRegistry<T extends { readonly selector: Selector }> {
   readonly #byKey = new Map<string, Set<T>>();
@@ -29,32 +24,24 @@ export class SubscriberRegistry<T extends { readonly selector: Selector }> {
     return this.#size;
   }
 
-  /**
-   * Returns the filter for log reads. A keyspace with a range subscription or a live query is read in full; the others
-   * go through the Bloom filter.
-   */
-  wanted(): Pick<ChangeFilter, 'ranges' | 'keyFilter'> {
-    const ranges: KeyRange[] = [];
-    const keyspaces: KeyRange[] = [];
-    for (const { range, rangeMembers, liveQueries } of this.#keyspaces.values())
-      (rangeMembers.size + liveQueries > 0 ? ranges : keyspaces).push(range);
-    return { ranges, keyFilter: { keyspaces, bloomFilter: this.#filter.bytes } };
+  /** A Bloom filter over the keys that are followed one by one. */
+  get bloomFilter(): Uint8Array {
+    return this.#filter.bytes;
   }
 
   add(member: T): void {
     const { tenant, storageName, selection } = member.selector;
     const name = refName({ tenant, storageName, key: '' });
     const entry = this.#keyspaces.get(name) ?? {
-      range: { tenant, storageName, from: '', to: undefined },
+      members: new Set<T>(),
       rangeMembers: new RangeIndex<T>(),
-      members: 0,
-      liveQueries: 0,
+      liveQueries: new RangeIndex<T>(),
     };
     this.#keyspaces.set(name, entry);
-    entry.members++;
+    entry.members.add(member);
     this.#size++;
     const keys = listedKeys(member.selector);
-    if (selection) entry.liveQueries++;
+    if (selection) entry.liveQueries.add(member, member.selector);
     else if (keys) for (const key of keys) this.#keyMembers(member.selector, key).add(member);
     else entry.rangeMembers.add(member, member.selector);
   }
@@ -63,11 +50,11 @@ export class SubscriberRegistry<T extends { readonly selector: Selector }> {
     const { tenant, storageName, selection } = member.selector;
     const name = refName({ tenant, storageName, key: '' });
     const entry = this.#keyspaces.get(name);
-    if (!entry) return;
-    if (--entry.members === 0) this.#keyspaces.delete(name);
+    if (!entry?.members.delete(member)) return;
+    if (entry.members.size === 0) this.#keyspaces.delete(name);
     this.#size--;
     const keys = listedKeys(member.selector);
-    if (selection) entry.liveQueries--;
+    if (selection) entry.liveQueries.delete(member);
     else if (keys) for (const key of keys) this.#removeKey(member, key);
     else entry.rangeMembers.delete(member);
   }
@@ -84,7 +71,10 @@ export class SubscriberRegistry<T extends { readonly selector: Selector }> {
   has(changed: ChangedKey): boolean {
     if (this.#byKey.has(refName(changed))) return true;
     const entry = this.#keyspaceOf(changed);
-    return entry !== undefined && (entry.liveQueries > 0 || entry.rangeMembers.covers(changed.key));
+    return (
+      entry !== undefined &&
+      (entry.liveQueries.covers(changed.key) || entry.rangeMembers.covers(changed.key))
+    );
   }
 
   /**
@@ -95,6 +85,11 @@ export class SubscriberRegistry<T extends { readonly selector: Selector }> {
     const ofKey = this.#byKey.get(refName(changed));
     const ofRanges = this.#keyspaceOf(changed)?.rangeMembers.find(changed.key) ?? [];
     return ofKey ? [...ofKey, ...ofRanges] : ofRanges;
+  }
+
+  /** Returns any subscriber of the key's keyspace. */
+  anyOfKeyspace(changed: ChangedKey): T | undefined {
+    return this.#keyspaceOf(changed)?.members.values().next().value;
   }
 
   #keyspaceOf({ tenant, storageName }: ChangedKey): KeyspaceEntry<T> | undefined {

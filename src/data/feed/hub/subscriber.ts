@@ -1,9 +1,12 @@
 import type { Change, ChangePosition } from '../../../replication/replica/change-source.ts';
+import type { Holders } from '../keyspaces/holders.ts';
 import type { Selector } from '../selector.ts';
 
-/** The hub's view of a subscription. It joins each replica's tail separately, at the end of a window. */
+/** The hub's view of a subscription. It joins the tail of each of its replicas separately, at the end of a window. */
 export interface Subscriber {
   readonly selector: Selector;
+  /** Call `Hub.relocate` after they have changed. */
+  readonly holders: Pick<Holders, 'replicas' | 'of'>;
   /**
    * Called when the subscriber joins the replica's tail, and again after each `Hub.rejoin`. Every change after
    * `position` will be delivered.

@@ -5,6 +5,7 @@ import type {
   ChangeSource,
   ChangeFilter,
 } from '../../../replication/replica/change-source.ts';
+import type { WriteNotice } from '../../../replication/replica/write-notice.ts';
 import { backoffMs } from '../../../base/runtime/backoff.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Log } from '../../../base/runtime/log.ts';
@@ -22,11 +23,15 @@ export interface TailOptions {
   /** The limit to which that delay grows while reads find no relevant changes. */
   readonly maxIdleIntervalMs: number;
   readonly maxBackoffMs: number;
+  /** Read numbers continue after this one, so that they differ from those of an earlier tail of the replica. */
+  readonly lastRead: number;
 }
 
 export interface TailEvents {
   /** Returns the filter for the next read. */
   wanted(): ChangeFilter;
+  /** Returns false if a write needs no read. */
+  mayFollow(notice: WriteNotice): boolean;
   /** Called after each read. `window` is the number of the first read of the page's window. The next read waits for the result. */
   onPage(tail: Tail, page: ChangePage, window: number): Promise<void> | undefined;
   /** Called when the replica fails. The tail keeps retrying from its last position. */
@@ -54,7 +59,7 @@ export class Tail {
   #failures = 0;
 
   /** Numbers the reads, so that a caller can wait for one that starts after a given moment. */
-  readsStarted = 0;
+  readsStarted: number;
   /** Whether the last read succeeded. */
   live = false;
 
@@ -63,6 +68,7 @@ export class Tail {
     this.#source = source;
     this.#options = options;
     this.#events = events;
+    this.readsStarted = options.lastRead;
   }
 
   /** True if the last attempt to reach the replica failed. Subscriptions do not wait for such a tail. */
@@ -87,7 +93,11 @@ export class Tail {
     this.#interruptSleep?.();
   }
 
-  #onNotify(): void {
+  #onNotify(notices: readonly WriteNotice[] | undefined): void {
+    const isIgnored =
+      notices?.every((notice) => !this.#events.mayFollow(notice)) &&
+      this.#wakePolicy.mayIgnore(this.#options.clock.monotonicMs(), notices.length);
+    if (isIgnored) return;
     this.#notified = true;
     if (!this.#isThrottled) this.#interruptSleep?.();
   }
@@ -117,7 +127,7 @@ export class Tail {
 
   async #follow(): Promise<void> {
     const session = await this.#source.open({
-      onWake: () => this.#onNotify(),
+      onWake: (notices) => this.#onNotify(notices),
       onLost: () => this.wake(),
     });
     this.#session = session;

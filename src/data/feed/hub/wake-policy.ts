@@ -15,11 +15,14 @@ const maxIdleReads = 12;
 const maxRelevantReads = 8;
 /** How long polling continues after listening resumes, until every writer knows that it must notify again. */
 const handoverMs = 500;
+/** Polling ends after this long in any case, because a tail that polls cannot see that the writes have become fewer. */
+const maxPollingMs = 10_000;
+/** Beyond this many writes within `irrelevantWindowMs`, polling costs less than their notifications. */
+const maxIgnoredWrites = 400;
 
 /**
- * Decides whether a tail listens for NOTIFY or polls. Under a steady stream of writes to keys that no subscription
- * follows, the tail reads every 25 ms anyway. Notifications are then useless, and cost the replica and its writers
- * three times as much as the reads.
+ * Decides whether a tail listens for NOTIFY or polls. Under a flood of writes to keys that no subscription follows,
+ * notifications cost the replica and its writers three times as much as a read every 25 ms.
  */
 export class WakePolicy {
   #isPolling = false;
@@ -28,10 +31,19 @@ export class WakePolicy {
   #idleReads = 0;
   #relevantReads = 0;
   #handoverUntilMs: number | undefined;
+  #ignored = { sinceMs: -Infinity, writes: 0 };
 
   /** True while the tail cannot rely on notifications. */
   get mustPoll(): boolean {
     return this.#isPolling || this.#handoverUntilMs !== undefined;
+  }
+
+  /** Counts a notification of irrelevant writes. Returns false in a flood, so that the tail reads and starts to poll. */
+  mayIgnore(atMs: number, writes: number): boolean {
+    if (atMs - this.#ignored.sinceMs > irrelevantWindowMs)
+      this.#ignored = { sinceMs: atMs, writes: 0 };
+    this.#ignored.writes += writes;
+    return this.#ignored.writes <= maxIgnoredWrites;
   }
 
   /** Returns true to start listening, false to stop, and undefined for no change. */
@@ -55,7 +67,8 @@ export class WakePolicy {
   #whilePolling({ atMs, logAdvanced, foundChanges }: TailRead): boolean | undefined {
     this.#idleReads = Math.max(0, this.#idleReads + (logAdvanced ? -1 : 1));
     this.#relevantReads = Math.max(0, this.#relevantReads + (foundChanges ? 1 : -1));
-    if (this.#idleReads < maxIdleReads && this.#relevantReads < maxRelevantReads) return undefined;
+    const isFlooded = this.#idleReads < maxIdleReads && this.#relevantReads < maxRelevantReads;
+    if (isFlooded && atMs - this.#sinceMs < maxPollingMs) return undefined;
     this.#isPolling = false;
     this.#handoverUntilMs = atMs + handoverMs;
     return true;

@@ -8,9 +8,13 @@ import type { Subscription } from '../subscription/subscription.ts';
 
 /** A subscription to one generation of a keyspace. */
 export interface Generation {
-  readonly subscription: Pick<Subscription<ChangeEvent>, 'selector' | 'queue' | 'start' | 'onMove'>;
+  readonly subscription: Pick<Subscription<ChangeEvent>, 'queue' | 'start' | 'onMove'>;
   /** Returns an error if the subscription cannot continue under these settings of its generation. */
   readonly check?: (keyspace: Keyspace) => Error | undefined;
+  /** Follows the keys to their current replicas. `step` is set if data may have moved since the last call. */
+  readonly relocate: (step?: MoveStep) => void;
+  /** The epoch of the cursor that the subscription resumes from, or 0. */
+  readonly resumedEpoch: number;
   /** The latest known settings of this generation. */
   keyspace: Keyspace;
 }
@@ -63,12 +67,9 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
       this.#handleDrop(found);
   }
 
-  onMove(step: MoveStep): void {
-    for (const generation of [this.#current, this.#starting]) {
-      if (!generation) continue;
-      const { keyspace, subscription } = generation;
-      subscription.onMove(() => step.affects({ keyspace, selector: subscription.selector }));
-    }
+  relocate(step: MoveStep | undefined): void {
+    this.#current.relocate(step);
+    this.#starting?.relocate(step);
   }
 
   async next(): Promise<IteratorResult<ChangeEvent>> {
@@ -99,7 +100,10 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
   }
 
   #adopt(found: Keyspace): void {
+    const { replicationFactor, version } = this.#current.keyspace;
     this.#current.keyspace = found;
+    if (found.version !== version || found.replicationFactor !== replicationFactor)
+      this.#current.relocate();
     const error = this.#current.check?.(found);
     if (error) this.#current.subscription.queue.fail(error);
   }

@@ -3,6 +3,7 @@ import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { jointPlacement } from '../../../replication/placement/joint-placement.ts';
 import { keyAfter } from '../../../replication/placement/key-bounds.ts';
 import type { Topology } from '../../../replication/placement/membership.ts';
+import { mayHaveMoved, type MoveLog } from '../../../replication/placement/move-log.ts';
 import { createPlacement, type Placement } from '../../../replication/placement/preference-list.ts';
 import { fitsOn } from '../../../replication/placement/regions.ts';
 import { listedKeys, type Selector } from '../selector.ts';
@@ -13,7 +14,7 @@ export interface FollowedKeys {
   readonly selector: Pick<Selector, 'key' | 'keys' | 'from' | 'to'>;
 }
 
-/** Each move adds two steps. A cursor that is older than all retained steps gets a gap. */
+/** Each move adds two steps. For a cursor that is older than all retained steps, the move log decides alone. */
 const maxSteps = 64;
 
 /**
@@ -25,13 +26,20 @@ const comparableEpochs = 3;
 /** One topology change after which data may be on other replicas. */
 export class MoveStep {
   readonly epoch: number;
+  readonly skipsEpochs: boolean;
+  readonly #sinceEpoch: number;
+  readonly #log: MoveLog | undefined;
   /** The sources and targets of both topologies; undefined if a whole move fits between the two. */
   readonly #layouts: readonly Topology[] | undefined;
   /** Joint placements of the first layout with each of the others, shared by a keyspace's subscriptions. */
   readonly #joints = new WeakMap<Keyspace, readonly Placement[]>();
 
-  constructor(before: Topology, after: Topology) {
+  /** `log` is that of `after`. */
+  constructor(before: Topology, after: Topology, log?: MoveLog) {
     this.epoch = after.epoch;
+    this.skipsEpochs = after.epoch > before.epoch + 1;
+    this.#sinceEpoch = before.epoch;
+    this.#log = log;
     // In epoch 0 the gateway knows only its configuration, which need not say where data is.
     const isComparable = before.epoch > 0 && after.epoch - before.epoch <= comparableEpochs;
     this.#layouts = isComparable ? [before, after].flatMap(layoutsOf) : undefined;
@@ -39,6 +47,7 @@ export class MoveStep {
 
   /** Returns false only if every key has the same replicas before, during and after the step. */
   affects({ keyspace, selector }: FollowedKeys): boolean {
+    if (!mayBeLogged(this.#log, this.#sinceEpoch, { keyspace, selector })) return false;
     const joints = this.#jointsOf(keyspace);
     return joints?.some((joint) => hasOtherReplicas(joint, selector)) ?? true;
   }
@@ -61,20 +70,27 @@ export class MoveStep {
   }
 }
 
-/** The recent moves that this gateway has seen, to decide whether a resumed cursor needs a gap. */
+/**
+ * Decides whether keys have moved since an epoch. The topology's log covers the epochs that this gateway did not see,
+ * and the steps that it saw are more exact for a change of members.
+ */
 export class MoveHistory {
   readonly #epoch: () => number;
+  readonly #log: () => MoveLog | undefined;
   readonly #steps: MoveStep[] = [];
   /** Every move after this epoch is in `#steps`. */
   #completeFrom: number;
 
-  constructor(epoch: () => number) {
+  constructor(epoch: () => number, log: () => MoveLog | undefined = () => undefined) {
     this.#epoch = epoch;
+    this.#log = log;
     this.#completeFrom = epoch();
   }
 
-  record(before: Topology, after: Topology): MoveStep {
-    const step = new MoveStep(before, after);
+  /** Records a change of topology. Returns undefined if it cannot have put data on other replicas. */
+  record(before: Topology, after: Topology): MoveStep | undefined {
+    const step = new MoveStep(before, after, this.#log());
+    if (!step.skipsEpochs && (before.move?.stage ?? 'FILL') === 'FILL') return undefined;
     this.#steps.push(step);
     if (this.#steps.length > maxSteps) this.#completeFrom = this.#steps.shift()?.epoch ?? 0;
     return step;
@@ -85,9 +101,20 @@ export class MoveHistory {
     // No data moves before epoch 2.
     const [since, now] = [Math.max(epoch, 1), Math.max(this.#epoch(), 1)];
     if (since === now) return false;
-    if (since > now || since < this.#completeFrom) return true;
+    if (since > now) return true;
+    if (!mayBeLogged(this.#log(), since, keys)) return false;
+    if (since < this.#completeFrom) return true;
     return this.#steps.some((step) => step.epoch > since && step.affects(keys));
   }
+}
+
+function mayBeLogged(log: MoveLog | undefined, epoch: number, keys: FollowedKeys): boolean {
+  const { keyspace, selector } = keys;
+  return mayHaveMoved(log, epoch, {
+    id: `${keyspace.tenant}/${keyspace.storageName}`,
+    bounds: () =>
+      listedKeys(selector)?.map((key) => ({ from: key, to: keyAfter(key) })) ?? [selector],
+  });
 }
 
 const movesInProgress = new WeakMap<Topology, MoveStep>();

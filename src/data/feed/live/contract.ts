@@ -12,7 +12,6 @@ export interface LiveQueryOptions extends CommonOptions {
   readonly keyspace: () => Keyspace;
   readonly limits: SubscriptionLimits & LiveQueryLimits;
   readonly hasSnapshot: boolean;
-  readonly needsConfirmation: boolean;
   /** See `ChangesArguments.reportsSkipped`. */
   readonly reportsSkipped: boolean;
   readonly createSeen: () => SeenKeys;

@@ -7,7 +7,9 @@ import type { FeedCursor } from '../resume/feed-cursor.ts';
 import { gapReasons } from '../resume/replica-progress.ts';
 import {
   catchUpOverloaded,
+  openingGap,
   toQueueItem,
+  type Relocation,
   type FeedMessage,
   type SubscriptionOptions,
 } from '../subscription/contract.ts';
@@ -34,6 +36,7 @@ const pageSizes = { snapshot: 100, seed: 500 };
  */
 export class LiveQuery<T> implements Subscriber {
   readonly selector: LiveQueryOptions['selector'];
+  readonly holders: Subscriber['holders'];
   readonly queue: EventQueue<T>;
   readonly #options: LiveQueryOptions;
   readonly #toEvent: SubscriptionOptions<T>['toEvent'];
@@ -52,6 +55,7 @@ export class LiveQuery<T> implements Subscriber {
     this.#options = options;
     this.#toEvent = toEvent;
     this.selector = options.selector;
+    this.holders = options.holders;
     const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
     this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
   }
@@ -64,7 +68,7 @@ export class LiveQuery<T> implements Subscriber {
     const { hub, after, hasSnapshot } = this.#options;
     hub.attach(this);
     if ((await hub.waitUntilJoined(this, readyMs)) === 0 || this.queue.closed) return false;
-    const gap = this.#openingGap();
+    const gap = openingGap(this.#options) ?? (this.#isStale(after) ? 'expired' : undefined);
     return new Promise((resolve, reject) => {
       let isOpen = false;
       const onOpen = (cursor: FeedCursor): void => {
@@ -93,19 +97,10 @@ export class LiveQuery<T> implements Subscriber {
     if (!this.#isSeeding) this.#restart(reason);
   }
 
-  /** Copies are not logged, so a state can reach a majority without a report. */
-  onMove(isAffected: () => boolean): void {
-    if (this.#options.needsConfirmation && isAffected()) this.#restart('moved');
-  }
-
-  #openingGap(): string | undefined {
-    const { hub, after, isReplacement, hasMovedSince } = this.#options;
-    if (isReplacement) return 'replaced';
-    if (!after) return undefined;
-    if (!hub.replicas.some((replica) => after.points.has(replica)))
-      return this.#options.foreignGap ?? 'foreign';
-    if (hasMovedSince(after.epoch)) return 'moved';
-    return this.#isStale(after) ? 'expired' : undefined;
+  onMove(move: Relocation): void {
+    this.#run?.relocate(move);
+    this.#options.hub.relocate(this);
+    if (move.needsGap) this.#restart('moved');
   }
 
   #isStale(cursor: FeedCursor | undefined): boolean {

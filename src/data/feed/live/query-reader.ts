@@ -1,7 +1,6 @@
 import type { Cell } from '../../../replication/causality/cell.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { Caller, ConsistencyOptions, RangeResult, Store } from '../../service/store.ts';
-import type { Hub } from '../hub/hub.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
 import type { QueryConditions } from '../selector.ts';
 import { readLevelOf, type FeedLevel, type FeedReadLevel } from '../subscription/feed-level.ts';
@@ -9,7 +8,8 @@ import { createLookup } from '../subscription/lookup.ts';
 
 export interface QueryReaderOptions {
   readonly store: Pick<Store, 'get' | 'find'>;
-  readonly hub: Pick<Hub, 'replicas' | 'isLive'>;
+  /** Returns whether every replica of the query's keys responds. */
+  readonly reachesAll: () => boolean;
   readonly caller: Caller;
   readonly keyspace: Keyspace;
   readonly query: QueryConditions & { readonly index: string };
@@ -51,18 +51,16 @@ export class QueryReader {
   }
 
   async page(page: Page): Promise<MatchPage> {
-    const { level, keyspace, query } = this.#options;
+    const { level, keyspace } = this.#options;
     const complete = level === 'ONE' ? await this.#findAtAll(page) : undefined;
     const result = complete ?? (await this.#find(page, { level: this.#level }));
     const { edges, receipt, hasNextPage, endCursor } = result;
     return {
-      matches: edges
-        .filter(({ entry }) => entry.key.startsWith(query.keyPrefix ?? ''))
-        .map(({ entry }) => ({
-          key: entry.key,
-          cell: cellOfGeneration(keyspace.storageName, entry),
-          confirmedBy: receipt.answered,
-        })),
+      matches: edges.map(({ entry }) => ({
+        key: entry.key,
+        cell: cellOfGeneration(keyspace.storageName, entry),
+        confirmedBy: receipt.answered,
+      })),
       next: hasNextPage ? (endCursor ?? edges.at(-1)?.cursor) : undefined,
       isPartial: level === 'ONE' && !complete,
     };
@@ -92,8 +90,7 @@ export class QueryReader {
   }
 
   async #findAtAll(page: Page): Promise<RangeResult | undefined> {
-    const { hub } = this.#options;
-    if (!hub.replicas.every((replica) => hub.isLive(replica))) return undefined;
+    if (!this.#options.reachesAll()) return undefined;
     return this.#find(page, fromAll).catch(() => undefined);
   }
 

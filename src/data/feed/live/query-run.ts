@@ -2,6 +2,7 @@ import type { Change, ChangePosition } from '../../../replication/replica/change
 import { policies } from '../../metadata/policies.ts';
 import type { Route } from '../hub/query-router.ts';
 import type { Subscriber } from '../hub/subscriber.ts';
+import type { HolderChange } from '../keyspaces/holders.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
 import { openReader, type LogReader } from '../resume/log-reader.ts';
 import { ProgressTracker } from '../resume/progress-tracker.ts';
@@ -78,11 +79,15 @@ export class QueryRun {
 
   /** Call it once the result is seeded. */
   follow(): void {
-    const { hub } = this.#options;
+    const { hub, holders } = this.#options;
     if (this.#state === 'closed') return;
     this.#state = 'following';
     this.results.start();
-    for (const replica of hub.replicas) hub.rejoin(this.#run.subscriber, replica);
+    for (const replica of holders.replicas) hub.rejoin(this.#run.subscriber, replica);
+  }
+
+  relocate(change: HolderChange): void {
+    if (this.#state !== 'new') this.#progress.relocate(change, this.#options.clock.nowMs());
   }
 
   onJoined(replica: string, position: ChangePosition): void {
@@ -106,9 +111,9 @@ export class QueryRun {
   }
 
   #notePositions(): void {
-    const { hub } = this.#options;
+    const { hub, holders } = this.#options;
     this.#state = 'seeding';
-    for (const replica of hub.replicas) {
+    for (const replica of holders.replicas) {
       const position = this.#run.after ? undefined : hub.dispatchedPosition(replica);
       if (position) this.#progress.startAt(replica, position);
       else this.#progress.get(replica);
@@ -128,7 +133,7 @@ export class QueryRun {
   }
 
   async #readLog(reader: LogReader): Promise<void> {
-    const { hub, limits } = this.#options;
+    const { holders, limits } = this.#options;
     const { replica } = reader;
     const progress = this.#progress.get(replica);
     for (let rows = 0; this.#isFollowing(); rows++) {
@@ -156,7 +161,7 @@ export class QueryRun {
     progress.state = 'live';
     // A replica that has not joined yet will report the same keys.
     const live = this.#progress.replicasIn('live');
-    if (hub.replicas.every((id) => live.includes(id))) this.#missedKeys.clear();
+    if (holders.replicas.every((id) => live.includes(id))) this.#missedKeys.clear();
   }
 
   #reportPast(replica: string, change: Change): Update | undefined {
@@ -184,8 +189,9 @@ export class QueryRun {
   }
 
   #currentCursor(): FeedCursor {
-    const { clock, hub, epoch, subscribedAtMs } = this.#options;
+    const { clock, hub, holders, epoch, subscribedAtMs } = this.#options;
     const cursor = this.#progress.cursor({
+      replicas: holders.replicas,
       nowMs: clock.nowMs(),
       epoch: epoch(),
       subscribedAtMs,

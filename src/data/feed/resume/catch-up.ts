@@ -46,7 +46,7 @@ export class CatchUp {
    * horizon, and older reports then trigger a lookup.
    */
   async #warmUpResumed(): Promise<void> {
-    const { hub, clock, limits, seen } = this.#options;
+    const { hub, holders, clock, limits, seen } = this.#options;
     const deadlineMs = clock.monotonicMs() + limits.warmUpTimeoutMs;
     const attempt = async (replica: string): Promise<void> => {
       while (!this.#isClosed()) {
@@ -55,8 +55,8 @@ export class CatchUp {
         await clock.sleep(retryMs);
       }
     };
-    await Promise.all(hub.replicas.map(attempt));
-    if (hub.replicas.every((replica) => this.#progress.get(replica).isWarmedUp)) return;
+    await Promise.all(holders.replicas.map(attempt));
+    if (holders.replicas.every((replica) => this.#progress.get(replica).isWarmedUp)) return;
     this.#progress.raiseHorizon(this.#progress.createdAtMs * 1000 + clockSlackUs);
     seen.raiseHorizon(this.#progress.horizonUs);
   }
@@ -68,7 +68,7 @@ export class CatchUp {
   async #warmUpNew(): Promise<void> {
     const joined = this.#progress.replicasIn('catching');
     await Promise.all(joined.map((replica) => this.#tryWarmUp(replica)));
-    for (const replica of this.#options.hub.replicas) {
+    for (const replica of this.#options.holders.replicas) {
       const progress = this.#progress.get(replica);
       if (!progress.isWarmedUp) progress.resumePoint = { sinceMs: this.#progress.createdAtMs };
       progress.isWarmedUp = true;

@@ -1,4 +1,5 @@
 import type { ChangePosition } from '../../../replication/replica/change-source.ts';
+import type { HolderChange } from '../keyspaces/holders.ts';
 import type { FeedCursor, ResumePoint } from './feed-cursor.ts';
 import { initialProgress, type ReplicaProgress, type FeedStep } from './replica-progress.ts';
 
@@ -26,15 +27,20 @@ export class ProgressTracker {
     return this.#store(replica, initialProgress(point));
   }
 
-  /** Returns whether the cursor contains none of these replicas, which means that it came from another cluster. */
-  isForeignCursor(replicas: readonly string[]): boolean {
-    const points = this.#after?.points;
-    return points !== undefined && !replicas.some((replica) => points.has(replica));
-  }
-
   /** Starts a new subscription at the tail's position, with nothing to catch up on. */
   startAt(replica: string, position: ChangePosition): ReplicaProgress {
     return this.#progress.get(replica) ?? this.#store(replica, initialProgress(position));
+  }
+
+  /**
+   * Forgets the replicas that the subscription has left. If `nowMs` is set, it reads the added ones from that time,
+   * because other gateways may be using them already.
+   */
+  relocate({ added, dropped }: HolderChange, nowMs: number | undefined): void {
+    for (const replica of [...added, ...dropped]) this.#progress.delete(replica);
+    if (nowMs === undefined) return;
+    for (const replica of added)
+      this.#store(replica, { ...initialProgress({ sinceMs: nowMs }), isWarmedUp: true });
   }
 
   advance(step: FeedStep): void {
@@ -59,13 +65,16 @@ export class ProgressTracker {
 
   /** Builds a cursor. For a live replica it prefers the position that `dispatched` returns, if any. */
   cursor(options: {
+    replicas: readonly string[];
     nowMs: number;
     epoch: number;
     subscribedAtMs: number;
     dispatched: (replica: string) => ChangePosition | undefined;
   }): FeedCursor {
     const points = new Map<string, ResumePoint>();
-    for (const [replica, progress] of this.#progress) {
+    for (const replica of options.replicas) {
+      const progress = this.#progress.get(replica);
+      if (!progress) continue;
       const ahead = progress.state === 'live' ? options.dispatched(replica) : undefined;
       points.set(replica, ahead ?? progress.resumePoint);
     }

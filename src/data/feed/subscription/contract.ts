@@ -8,6 +8,7 @@ import type { ChangeEvent } from '../change-event.ts';
 import type { FeedMemory } from '../feed-memory.ts';
 import type { QueueItem } from './event-queue.ts';
 import type { Hub } from '../hub/hub.ts';
+import type { HolderChange, Holders } from '../keyspaces/holders.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
 import type { Selector } from '../selector.ts';
 
@@ -38,6 +39,7 @@ export type FeedMessage =
 /** The options of both a subscription to keys and a live query. */
 export interface CommonOptions {
   readonly hub: Hub;
+  readonly holders: Pick<Holders, 'replicas' | 'of'>;
   readonly memory?: FeedMemory;
   readonly clock: Clock;
   readonly log: Log;
@@ -50,10 +52,25 @@ export interface CommonOptions {
   readonly hasMovedSince: (epoch: number) => boolean;
   /** True if the subscriber was following another keyspace with the same name. */
   readonly isReplacement: boolean;
-  /** The key of `gapReasons` for a cursor that has none of the hub's replicas. Default: `foreign`. */
+  /** The key of `gapReasons` for a cursor that has none of the subscription's replicas. Default: `foreign`. */
   readonly foreignGap?: 'region' | undefined;
   /** Whether the directory no longer has this generation of the keyspace. */
   readonly isDropped: () => Promise<boolean>;
+}
+
+/** Returns the key of `gapReasons` for the gap with which a subscription must start, if any. */
+export function openingGap(options: CommonOptions): string | undefined {
+  const { holders, after, isReplacement, hasMovedSince, foreignGap = 'foreign' } = options;
+  if (isReplacement) return 'replaced';
+  if (!after) return undefined;
+  if (hasMovedSince(after.epoch)) return 'moved';
+  return holders.replicas.some((replica) => after.points.has(replica)) ? undefined : foreignGap;
+}
+
+/** The effect of a new topology on one subscription. */
+export interface Relocation extends HolderChange {
+  /** True if the logs of its replicas may lack changes, or reports that confirm them. */
+  readonly needsGap: boolean;
 }
 
 /** `T` is the type of the API event. */

@@ -1,6 +1,6 @@
 import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
 import type { Selection } from '../../../replication/indexing/selection.ts';
-import { checkUsable, requireIndex } from '../../service/indexes/index-lookup.ts';
+import { checkUsable, keyPrefixOf, requireIndex } from '../../service/indexes/index-lookup.ts';
 import { toEntry } from '../../service/entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { levels } from '../../metadata/levels.ts';
@@ -21,6 +21,7 @@ import type { FeedMemory } from '../feed-memory.ts';
 import type { FeedDeps, FeedSettings } from '../feed-options.ts';
 import { verifyFeedCursor } from '../keyspaces/generations.ts';
 import type { Hub } from '../hub/hub.ts';
+import { Holders } from '../keyspaces/holders.ts';
 import type { Generation } from '../keyspaces/keyspace-follower.ts';
 import { LiveQuery } from '../live/live-query.ts';
 import { droppedIndexError } from '../live/query-index.ts';
@@ -76,13 +77,16 @@ export function createSubscription(
   const selector = selectorOf(request);
   const resumed = resumedCursor(deps, request, selector);
   const after = resumed === 'replaced' ? replayCursor(clock.nowMs(), epoch()) : resumed;
-  const level = servingLevel(deps, keyspace, { requested, after });
+  const holders = new Holders(deps, keyspace, selector);
+  const level = servingLevel(deps, holders, { requested, after });
   const isLocal = staysLocal(deps, keyspace, level);
+  if (isLocal) holders.stayLocal();
   const hub = isLocal ? shared.localHub : shared.hub;
   const subscribedAtMs = after?.subscribedAtMs ?? clock.nowMs();
   const latest = (): Keyspace => generation.keyspace;
   const common: CommonOptions = {
     hub,
+    holders,
     memory: shared.memory,
     bookmarks,
     clock,
@@ -100,13 +104,24 @@ export function createSubscription(
   const { selection } = selector;
   const generation: Generation = {
     keyspace,
+    resumedEpoch: after?.epoch ?? 0,
     subscription: selection
       ? createLiveQuery(shared, parts, selection)
       : createKeySubscription(shared, parts),
     check: (found) =>
       (selection && droppedIndexError(selection.index, { known: keyspace, latest: found })) ??
-      (level === requested ? undefined : cannotStayRaisedError(deps, found)) ??
+      (level === requested ? undefined : cannotStayRaisedError(deps, found, holders)) ??
       (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
+    relocate(step) {
+      const { added, dropped } = holders.update(latest());
+      // Copies are not logged. A state that waits for more reports would wait forever, and the changes that are unread
+      // in a dropped log are in no other. At ONE, nothing is lost while the subscription only gains replicas in time.
+      const mayLose = step !== undefined && (level !== 'ONE' || step.skipsEpochs);
+      const needsGap =
+        dropped.length > 0 || (mayLose && step.affects({ keyspace: latest(), selector }));
+      if (needsGap || added.length > 0)
+        generation.subscription.onMove({ added, dropped, needsGap });
+    },
   };
   return generation;
 }
@@ -185,29 +200,29 @@ function createLiveQuery(
   const { deps, settings } = shared;
   const { caller, keyspace, args, common, level } = parts;
   const query = { ...parseConditions(args), index: selection.index.name };
+  const reachesAll = () => common.holders.replicas.every((replica) => common.hub.isLive(replica));
   const options = {
     ...common,
     selector: { ...parts.selector, selection },
     keyspace: parts.latest,
     limits: settings,
     hasSnapshot: args.snapshot === true,
-    needsConfirmation: level !== 'ONE',
     reportsSkipped: args.reportsSkipped === true,
     // The repair of an old write can change what `find` returns, so no write is too old.
     createSeen: () => createSeen(shared, parts, 0),
-    reader: new QueryReader({ store: deps.store, hub: common.hub, caller, keyspace, query, level }),
+    reader: new QueryReader({ store: deps.store, reachesAll, caller, keyspace, query, level }),
   };
   return new LiveQuery(options, parts.toEvent);
 }
 
 function selectorOf({ caller, keyspace, args }: SubscriptionRequest): Selector {
-  const selector = parseSelector(
-    { tenant: caller.tenant, storageName: keyspace.storageName },
-    args,
-  );
+  const names = { tenant: caller.tenant, storageName: keyspace.storageName };
+  const selector = parseSelector(names, args);
   if (typeof args.index !== 'string') return selector;
   const selection = parseSelection(checkUsable(requireIndex(keyspace, args.index)), args);
-  return { ...selector, selection };
+  // As in `find`, a condition on the partition field implies a key prefix.
+  const keyPrefix = keyPrefixOf(keyspace, selection.index, parseConditions(args));
+  return { ...parseSelector(names, { ...args, keyPrefix }), selection };
 }
 
 function resumedCursor(

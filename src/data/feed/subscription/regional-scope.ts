@@ -1,12 +1,15 @@
 import { groupsFor, type GroupQuorum } from '../../../replication/coordinator/region-quorum.ts';
+import { majority } from '../../../replication/placement/quorum.ts';
+import { localGroups, type RegionGroup } from '../../../replication/placement/regions.ts';
 import { StoreError } from '../../../base/errors.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { levels, type Level } from '../../metadata/levels.ts';
 import type { FeedDeps } from '../feed-options.ts';
+import type { Holders } from '../keyspaces/holders.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
 import type { FeedLevel } from './feed-level.ts';
 
-type Deps = Pick<FeedDeps, 'regionsOf' | 'isRemote' | 'localOutages'>;
+type Deps = Pick<FeedDeps, 'regionsOf' | 'isRemote' | 'region' | 'canServe'>;
 
 /** All keys of a keyspace have copies in the same regions. */
 const anyKey = '';
@@ -28,18 +31,22 @@ export function staysLocal({ regionsOf }: Deps, keyspace: Keyspace, level: FeedL
  */
 export function servingLevel(
   deps: Deps,
-  keyspace: Keyspace,
+  holders: Holders,
   { requested, after }: { requested: FeedLevel; after: FeedCursor | undefined },
 ): FeedLevel {
-  if (requested !== 'ONE' || !hasLocalQuorum(deps, keyspace)) return requested;
+  if (requested !== 'ONE' || !hasLocalQuorum(deps, holders)) return requested;
   // A client that has followed several regions may hold a newer state than the local majority does.
   const sides = new Set(after?.points.keys().map((id) => deps.isRemote?.(id)));
   return sides.size > 1 ? requested : 'LOCAL_QUORUM';
 }
 
 /** Returns the error that ends a raised subscription once only ONE can serve it. */
-export function cannotStayRaisedError(deps: Deps, keyspace: Keyspace): StoreError | undefined {
-  if (hasLocalQuorum(deps, keyspace)) return undefined;
+export function cannotStayRaisedError(
+  deps: Deps,
+  keyspace: Keyspace,
+  holders: Holders,
+): StoreError | undefined {
+  if (hasLocalQuorum(deps, holders)) return undefined;
   return new StoreError(
     'QUORUM_UNAVAILABLE',
     `This region no longer has a majority of keyspace "${keyspace.name}". Subscribe again with your last cursor as "after" to follow all regions.`,
@@ -47,14 +54,14 @@ export function cannotStayRaisedError(deps: Deps, keyspace: Keyspace): StoreErro
   );
 }
 
-/** Reports whether every key has a local majority, whichever of them the unavailable replicas hold. */
-function hasLocalQuorum({ regionsOf, localOutages }: Deps, keyspace: Keyspace): boolean {
-  const groups = regionsOf?.(keyspace, anyKey)?.local;
-  if (!groups) return false;
-  const outages = localOutages?.() ?? 0;
-  return groups.every(
-    ({ region, replicas, need }) => region !== undefined && replicas.length - outages >= need,
-  );
+/** Reports whether each of the subscription's keys has a majority in this region that can serve reads. */
+function hasLocalQuorum(
+  { region: home, canServe = () => true }: Deps,
+  { layouts }: Holders,
+): boolean {
+  const hasMajority = ({ region, replicas }: RegionGroup): boolean =>
+    region !== undefined && replicas.filter(canServe).length >= majority(replicas.length);
+  return layouts.length > 0 && layouts.every((one) => localGroups(one, home)?.every(hasMajority));
 }
 
 /** Returns the error that ends a LOCAL_QUORUM subscription whose logs can no longer confirm a change. */

@@ -15,7 +15,9 @@ import { SkippedStates } from '../live/skipped-states.ts';
 import type { Selector } from '../selector.ts';
 import {
   catchUpOverloaded,
+  openingGap,
   toQueueItem,
+  type Relocation,
   type SubscriptionOptions,
   type FeedMessage,
 } from './contract.ts';
@@ -28,6 +30,7 @@ const cellsIn = (step: FeedStep) => (step.kind === 'change' ? [step.change.cell]
  */
 export class Subscription<T> implements Subscriber {
   readonly selector: Selector;
+  readonly holders: Subscriber['holders'];
   readonly queue: EventQueue<T>;
   readonly #options: SubscriptionOptions<T>;
   readonly #progress: ProgressTracker;
@@ -54,6 +57,7 @@ export class Subscription<T> implements Subscriber {
     this.#options = options;
     this.#hasSentSnapshot = options.snapshot === undefined;
     this.selector = options.selector;
+    this.holders = options.holders;
     this.#progress = new ProgressTracker(options.after, options.clock.nowMs());
     const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
     this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
@@ -64,14 +68,11 @@ export class Subscription<T> implements Subscriber {
   async start(readyMs: number, { bookmark = true } = {}): Promise<boolean> {
     const { hub, after } = this.#options;
     hub.attach(this);
-    // `attach` delivers nothing synchronously, so this runs first. Replicas that have left the cluster are dropped from
-    // the cursor.
-    for (const replica of hub.replicas) if (after?.points.has(replica)) this.#progress.get(replica);
     const joined = await hub.waitUntilJoined(this, readyMs);
     if (joined === 0 || this.queue.closed) return false;
-    for (const replica of hub.replicas) this.#progress.get(replica);
+    for (const replica of this.holders.replicas) this.#progress.get(replica);
     this.#started = true;
-    const gap = this.#openingGap();
+    const gap = openingGap(this.#options);
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     if (bookmark) this.#emit({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
     if (gap) this.#emitGap(gap);
@@ -79,13 +80,6 @@ export class Subscription<T> implements Subscriber {
     void this.#catchUpWith(this.#progress.replicasIn('catching'), true);
     this.#scheduleBookmark();
     return true;
-  }
-
-  #openingGap(): string | undefined {
-    const { hub, after, seen, isReplacement, hasMovedSince } = this.#options;
-    if (isReplacement) return 'replaced';
-    if (this.#progress.isForeignCursor(hub.replicas)) return this.#options.foreignGap ?? 'foreign';
-    return after && seen.needsConfirmation && hasMovedSince(after.epoch) ? 'moved' : undefined;
   }
 
   onJoined(replica: string, position: ChangePosition): void {
@@ -104,13 +98,13 @@ export class Subscription<T> implements Subscriber {
     this.#receive({ kind: 'change', replica, change, early });
   }
 
-  /**
-   * Sends a gap if the subscription's keys were copied to other replicas. Copies are not logged, so a state that waits
-   * for more reports would wait forever. Before the start, `#openingGap` decides instead for a resumed subscription.
-   */
-  onMove(isAffected: () => boolean): void {
-    const { seen, after } = this.#options;
-    if (seen.needsConfirmation && (this.#started || !after) && isAffected()) this.#emitGap('moved');
+  /** Before the start, `openingGap` decides on the gap of a resumed subscription. */
+  onMove(move: Relocation): void {
+    const { hub, clock, after } = this.#options;
+    this.#progress.relocate(move, this.#started ? clock.nowMs() : undefined);
+    this.#takeBuffered((step) => move.dropped.includes(step.replica));
+    hub.relocate(this);
+    if (move.needsGap && (this.#started || !after)) this.#emitGap('moved');
   }
 
   onGap(replica: string, reason: string, position: ChangePosition): void {
@@ -138,8 +132,11 @@ export class Subscription<T> implements Subscriber {
 
   /** Reads each replica's log from its resume point to its tail, then switches to the tail. */
   async #catchUpWith(replicas: readonly string[], isInitial: boolean): Promise<void> {
+    // A move can take a replica away at any `await`, and a later one can bring it back.
+    const own = new Set(replicas.map((replica) => this.#progress.get(replica)));
+    const isOwn = (replica: string): boolean => own.has(this.#progress.get(replica));
     await this.#warmUp;
-    const prepared = replicas.map((replica) =>
+    const prepared = replicas.filter(isOwn).map((replica) =>
       this.#catchUp.open(replica).catch((error: unknown) => {
         // Retrying here would only move the unbounded queue into timers. The resume point has not advanced, so the
         // client loses nothing by resubscribing.
@@ -168,7 +165,7 @@ export class Subscription<T> implements Subscriber {
     if (this.queue.closed) return;
     const released = new Set<string>();
     for (const { replica } of readers) {
-      if (!failed.has(replica) && this.#goLive(replica)) released.add(replica);
+      if (!failed.has(replica) && isOwn(replica) && this.#goLive(replica)) released.add(replica);
     }
     const gap = readers.find((reader) => reader.gap !== undefined)?.gap;
     if (gap !== undefined) this.#emitGap(gap);
@@ -379,6 +376,7 @@ export class Subscription<T> implements Subscriber {
     const { clock, subscribedAtMs, hub, epoch } = this.#options;
     const isIdle = this.#inbox.length === 0 && !this.#busy;
     return this.#progress.cursor({
+      replicas: this.holders.replicas,
       nowMs: clock.nowMs(),
       epoch: epoch(),
       subscribedAtMs,

@@ -37,7 +37,7 @@ export class Cluster {
   #topology: Topology;
   #replicas: ReadonlyMap<string, GuardedReplica>;
   #placements: Placements;
-  #moveListener: (before: Topology, after: Topology) => void = () => undefined;
+  #adoptionListener: (before: Topology, after: Topology) => void = () => undefined;
   #refresh: () => Promise<unknown> = () => Promise.resolve();
   #accessListener: (keyspace: Keyspace, key: string) => void = () => undefined;
   readonly #systemKeyspaces: Keyspace[] = [];
@@ -68,19 +68,15 @@ export class Cluster {
   adopt(topology: Topology): void {
     if (topology.epoch < this.#topology.epoch) return;
     const before = this.#topology;
-    const { move } = before;
-    // Data may also have moved in epochs that this gateway skipped.
-    const hasMoved =
-      (move !== undefined && move.stage !== 'FILL') || topology.epoch > this.#topology.epoch + 1;
     this.#topology = topology;
     this.#placements = placementsOf(topology);
     this.#claimQuorum = undefined;
-    if (hasMoved) this.#moveListener(before, topology);
+    this.#adoptionListener(before, topology);
   }
 
-  /** Sets the listener for topology changes after which data may be on other replicas. */
-  onMoved(listener: (before: Topology, after: Topology) => void): void {
-    this.#moveListener = listener;
+  /** Sets the listener for every change of the topology. */
+  onAdopted(listener: (before: Topology, after: Topology) => void): void {
+    this.#adoptionListener = listener;
   }
 
   /** Sets the listener for client accesses to RANGE-partitioned keyspaces. */
@@ -277,6 +273,11 @@ export class Cluster {
 
   view(replicationFactor: number, atMs: number): ClusterView {
     return buildClusterView(this, { replicationFactor, atMs, ...this.#viewSources });
+  }
+
+  /** Unlike `placeKey`, the result also names replicas that this gateway's configuration lacks. */
+  servingPlacement(keyspace: Keyspace): Placement {
+    return this.#placementOf(keyspace);
   }
 
   leadersOf(keyspace: Keyspace): readonly string[] {

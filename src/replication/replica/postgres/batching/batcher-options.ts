@@ -22,5 +22,5 @@ export interface BatcherOptions {
   readonly onConnected: (connection: Connection) => Promise<void>;
   /** Called with the ID of each acknowledged write transaction. */
   readonly onCommitted?: (xid: bigint, connection: Connection) => void;
-  readonly onWritten: () => void;
+  readonly onWritten: (calls: readonly { readonly key: string }[]) => void;
 }

@@ -233,7 +233,7 @@ export class Batcher {
         if (reply instanceof ReplicaError) rejectCall(pending, reply);
         else resolveCall(pending, reply);
       });
-      if (kind.writes) this.#options.onWritten();
+      if (kind.locksRow) this.#options.onWritten(batch);
     } catch (error) {
       const failure = toReplicaError(error, kind.writes);
       // If every caller gave up, the watchdog closed the connection, which says nothing about the server.

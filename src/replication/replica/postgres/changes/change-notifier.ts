@@ -1,4 +1,5 @@
 import type { Cancel, Clock } from '../../../../base/runtime/clock.ts';
+import { encodeNotices, maxNotices, noticeOf } from '../../write-notice.ts';
 import { alone, type CallKind } from '../batching/call-kind.ts';
 import type { Statement } from '../statements/statements.ts';
 
@@ -7,12 +8,12 @@ export const feedName = 'quorate feed';
 export const quietFeedName = 'quorate feed, not to be woken';
 
 /**
- * Notifies log readers on every gateway and, if $1 is true, reports whether there are any. It runs after the batch
+ * Notifies log readers on every gateway with the payload $2 and, if $1 is true, reports whether there are any. It runs after the batch
  * commits, because NOTIFY inside a transaction serializes all commits.
  */
 const wakeListeners: Statement = {
   name: 'quorate_wake',
-  text: `select pg_notify('quorate_changes', ''), case when $1::bool then exists (
+  text: `select pg_notify('quorate_changes', $2::text), case when $1::bool then exists (
     select from pg_stat_activity where application_name = '${feedName}' and datname = current_database()) end`,
 };
 
@@ -32,6 +33,8 @@ const listenerCacheMs = 1_000;
 export class ChangeNotifier {
   readonly #clock: Clock;
   readonly #send: Send;
+  /** The `refName` of each key that was written since the last notification, up to one more than fit into it. */
+  readonly #written = new Set<string>();
   #timer: Cancel | undefined;
   #notBeforeMs = 0;
   #listenersUntilMs = 0;
@@ -41,13 +44,17 @@ export class ChangeNotifier {
     this.#send = send;
   }
 
-  /** Schedules a notification. Nothing waits for it and failures are ignored; see docs/internals/change-feed.md. */
-  schedule(): void {
+  /**
+   * Schedules a notification of writes, each with the `refName` of its key. Nothing waits for it and failures are
+   * ignored; see docs/internals/change-feed.md.
+   */
+  schedule(writes: readonly { readonly key: string }[] = []): void {
+    for (const { key } of writes) if (this.#written.size <= maxNotices) this.#written.add(key);
     const backoffMs = this.#notBeforeMs - this.#clock.monotonicMs();
     this.#timer ??= this.#clock.after(Math.max(minIntervalMs, backoffMs), () => {
       this.#timer = undefined;
       const nowMs = this.#clock.monotonicMs();
-      if (nowMs < this.#notBeforeMs) this.schedule();
+      if (nowMs < this.#notBeforeMs) this.schedule([]);
       else void this.#notify(nowMs >= this.#listenersUntilMs);
     });
   }
@@ -56,12 +63,24 @@ export class ChangeNotifier {
     this.#timer?.();
   }
 
+  /** An empty payload wakes every listener. */
+  #takePayload(): string {
+    const names = this.#written.size > maxNotices ? [] : [...this.#written];
+    this.#written.clear();
+    return encodeNotices(
+      names.map((name) => {
+        const [tenant = '', storageName = '', key = ''] = name.split('\0');
+        return noticeOf({ tenant, storageName, key });
+      }),
+    );
+  }
+
   async #notify(checkListeners: boolean): Promise<void> {
     const hasListeners = await this.#send(
       alone({
         name: 'wake',
         statement: wakeListeners,
-        values: [checkListeners],
+        values: [checkListeners, this.#takePayload()],
         reply: ([row]) => (typeof row?.[1] === 'boolean' ? row[1] : undefined),
       }),
     ).catch(() => undefined);

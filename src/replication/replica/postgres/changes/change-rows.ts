@@ -1,3 +1,5 @@
+import { memoize } from '../../../../base/runtime/memoize.ts';
+import { compareKeys } from '../../../placement/key-order.ts';
 import { decodeCell } from '../../../causality/cell-codec.ts';
 import type {
   Change,
@@ -45,6 +47,26 @@ export function rangeColumns(ranges: readonly KeyRange[]): unknown[] {
   const column = (name: keyof KeyRange): unknown[] => ranges.map((range) => range[name] ?? null);
   return [column('tenant'), column('storageName'), column('from'), column('to')];
 }
+
+/**
+ * Returns the starts and ends of the ranges' union, in order. Each bound has its tenant and keyspace in front, separated
+ * by U+0001, which no name contains.
+ */
+export const rangeBounds = memoize((ranges: readonly KeyRange[]): readonly string[] => {
+  const spans = ranges.map(({ tenant, storageName, from, to }) => {
+    const name = `${tenant}\u0001${storageName}`;
+    const end = to === undefined ? `${name}\u0002` : `${name}\u0001${to}`;
+    return { start: `${name}\u0001${from}`, end };
+  });
+  const bounds: string[] = [];
+  for (const { start, end } of spans.sort((a, b) => compareKeys(a.start, b.start))) {
+    const last = bounds.at(-1);
+    if (compareKeys(start, end) >= 0) continue;
+    if (last === undefined || compareKeys(last, start) < 0) bounds.push(start, end);
+    else if (compareKeys(last, end) < 0) bounds[bounds.length - 1] = end;
+  }
+  return bounds;
+});
 
 export function keyFilterColumns({
   keyspaces,

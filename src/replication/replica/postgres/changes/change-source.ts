@@ -12,12 +12,13 @@ import type {
   RecentChanges,
 } from '../../change-source.ts';
 import { ReplicaError } from '../../replica.ts';
+import { decodeNotices } from '../../write-notice.ts';
 import { recentChanges } from './recent-changes.ts';
 import {
   parseChange,
   parseChangedKey,
   positionAfter,
-  rangeColumns,
+  rangeBounds,
   keyFilterColumns,
 } from './change-rows.ts';
 import { detectGap, positionOfHead, unseenTransactions } from './log-position.ts';
@@ -86,7 +87,7 @@ async function openLog(
   const client = await openSession(sessionOptions, (next) => {
     next.on('error', handleLoss);
     next.on('end', handleLoss);
-    if (onWake) next.on('notification', onWake);
+    if (onWake) next.on('notification', ({ payload }) => onWake(decodeNotices(payload)));
   }).catch((error: unknown) => {
     throw toReplicaError(error);
   });
@@ -188,7 +189,7 @@ class PostgresChangeSession implements ChangeSession {
   }
 
   #fetchPage(position: ChangePosition, filter: ChangeFilter): Promise<readonly Row[]> {
-    const keys = [...rangeColumns(filter.ranges), ...keyFilterColumns(filter.keyFilter)];
+    const keys = [rangeBounds(filter.ranges), ...keyFilterColumns(filter.keyFilter)];
     const common = [...keys, pageRows, pageBytes];
     const { seen, window } = position;
     if (window) return this.#run(sql.nextPage, [...common, seen, window.until, window.seq]);

@@ -12,14 +12,15 @@ const inRanges = `exists (
         where f.tenant = c.tenant and f.keyspace = c.keyspace and c.key >= f.lo and (f.hi is null or c.key < f.hi))`;
 
 /**
- * Matches rows in one of the ranges, and rows of the keyspaces ($5, $6) whose token passes the Bloom filter $7. The bit
- * test comes first, because it is cheap and rejects most rows. See `recentChangesOfKeys` for `is true`.
+ * Matches rows of the keyspaces ($2, $3) whose token passes the Bloom filter $4, and rows in the ranges $1, which it
+ * finds by a binary search (see `rangeBounds`). The bit test comes first, because it is cheap and rejects most rows. See
+ * `recentChangesOfKeys` for `is true`.
  */
 const isSubscribed = `(
-        coalesce(get_bit($7::bytea, c.token & (octet_length($7::bytea) * 8 - 1)), 1) = 1
+        coalesce(get_bit($4::bytea, c.token & (octet_length($4::bytea) * 8 - 1)), 1) = 1
           and ((c.tenant, c.keyspace) in (
-            select f.tenant, f.keyspace from unnest($5::text[], $6::text[]) as f (tenant, keyspace))) is true
-        or cardinality($1::text[]) > 0 and ${inRanges})`;
+            select f.tenant, f.keyspace from unnest($2::text[], $3::text[]) as f (tenant, keyspace))) is true
+        or cardinality($1::text[]) > 0 and width_bucket(c.tenant || E'\\x01' || c.keyspace || E'\\x01' || c.key, $1::text[]) % 2 = 1)`;
 
 /** Applies a byte limit to a page, always keeping the first row. `found` is the row count before the cut. */
 const cutAtBytes = (rows: string, direction: 'asc' | 'desc', bytes: string): string => `
@@ -39,36 +40,36 @@ const page = (rows: string): string => `
       select pg_current_snapshot()::text as snapshot, r.incarnation::text as incarnation, t.xid::text as trimmed,
         ${topXid} as top
       from replica r cross join changes_trimmed t
-    ) n left join lateral (${cutAtBytes(rows, 'asc', '$9')}
+    ) n left join lateral (${cutAtBytes(rows, 'asc', '$6')}
     ) w on true order by w.seq`;
 
-/** Matches the transactions that were unfinished at the position, given its xmax ($10) and xip ($11). */
-const unseen = `(c.xid >= $10::xid8 or c.xid = any($11::xid8[]))`;
+/** Matches the transactions that were unfinished at the position, given its xmax ($7) and xip ($8). */
+const unseen = `(c.xid >= $7::xid8 or c.xid = any($8::xid8[]))`;
 
 /** Reads the first page of a window that ends now. */
 export const firstPage: Statement = {
   name: 'quorate_changes_first',
   text: page(
-    `select ${columns} from changes c where ${unseen} and ${isSubscribed} order by seq + 0 limit $8`,
+    `select ${columns} from changes c where ${unseen} and ${isSubscribed} order by seq + 0 limit $5`,
   ),
 };
 
-/** Reads the first page of a window that ends at the snapshot $12. */
+/** Reads the first page of a window that ends at the snapshot $9. */
 export const firstPageUntil: Statement = {
   name: 'quorate_changes_first_until',
   text: page(`select ${columns} from changes c
-        where ${unseen} and pg_visible_in_snapshot(c.xid, $12::pg_snapshot) and ${isSubscribed} order by seq + 0 limit $8`),
+        where ${unseen} and pg_visible_in_snapshot(c.xid, $9::pg_snapshot) and ${isSubscribed} order by seq + 0 limit $5`),
 };
 
 /**
- * Reads a later page of the window ($10, $11]. It follows the primary key, so a long window is not rescanned for each
+ * Reads a later page of the window ($7, $8]. It follows the primary key, so a long window is not rescanned for each
  * page.
  */
 export const nextPage: Statement = {
   name: 'quorate_changes_next',
   text: page(`select ${columns} from changes c
-        where c.seq > $12 and not pg_visible_in_snapshot(c.xid, $10::pg_snapshot)
-          and pg_visible_in_snapshot(c.xid, $11::pg_snapshot) and ${isSubscribed} order by c.seq limit $8`),
+        where c.seq > $9 and not pg_visible_in_snapshot(c.xid, $7::pg_snapshot)
+          and pg_visible_in_snapshot(c.xid, $8::pg_snapshot) and ${isSubscribed} order by c.seq limit $5`),
 };
 
 const pollInput = batchInput({

@@ -1,0 +1,119 @@
+import { StoreError } from '../../../base/errors.ts';
+import { memoize } from '../../../base/runtime/memoize.ts';
+import type { Placement } from '../../../replication/placement/placement.ts';
+import type { RegionLayout } from '../../../replication/placement/regions.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import type { FeedDeps } from '../feed-options.ts';
+import { listedKeys, type Selector } from '../selector.ts';
+
+type Deps = Pick<FeedDeps, 'placementOf' | 'sources' | 'isRemote'>;
+
+/** The primaries of some partitions. */
+interface Owners {
+  readonly replicas: readonly string[];
+  /** Each partition's primaries by region, without repetitions. Empty if the keyspace has no regions. */
+  readonly layouts: readonly (readonly RegionLayout[])[];
+}
+
+export interface HolderChange {
+  readonly added: readonly string[];
+  readonly dropped: readonly string[];
+}
+
+/**
+ * The replicas that hold the keys of one subscription, which reads only their logs. They include a replica that is down
+ * or missing from this gateway's configuration, so that the subscription's cursor keeps its place in that log.
+ */
+export class Holders {
+  readonly #deps: Deps;
+  readonly #selector: Selector;
+  #placement: Placement | undefined;
+  #owners: Owners;
+  #isLocal = false;
+  #replicas: readonly string[];
+
+  /** Throws QUORUM_UNAVAILABLE if this gateway's topology cannot place the keyspace. */
+  constructor(deps: Deps, keyspace: Keyspace, selector: Selector) {
+    this.#deps = deps;
+    this.#selector = selector;
+    this.#placement = deps.placementOf?.(keyspace);
+    this.#owners = this.#findOwners();
+    this.#replicas = this.#owners.replicas;
+  }
+
+  get replicas(): readonly string[] {
+    return this.#replicas;
+  }
+
+  get layouts(): Owners['layouts'] {
+    return this.#owners.layouts;
+  }
+
+  /** Returns the primaries of any key of the keyspace. */
+  of(key: string): readonly string[] {
+    const placement = this.#placement;
+    return placement ? primariesOf(placement)(placement.partitionOf(key)) : this.#replicas;
+  }
+
+  /** Leaves out the replicas of other regions from now on. */
+  stayLocal(): void {
+    this.#isLocal = true;
+    this.#replicas = this.#inScope();
+  }
+
+  /** Follows the current topology. If the keyspace's record is ahead of that, nothing changes until the next call. */
+  update(keyspace: Keyspace): HolderChange {
+    const before = this.#replicas;
+    try {
+      this.#placement = this.#deps.placementOf?.(keyspace);
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+    }
+    this.#owners = this.#findOwners();
+    const after = (this.#replicas = this.#inScope());
+    if (after === before) return { added: [], dropped: [] };
+    return {
+      added: after.filter((id) => !before.includes(id)),
+      dropped: before.filter((id) => !after.includes(id)),
+    };
+  }
+
+  #inScope(): readonly string[] {
+    const { replicas } = this.#owners;
+    return this.#isLocal ? replicas.filter((id) => !this.#deps.isRemote?.(id)) : replicas;
+  }
+
+  #findOwners(): Owners {
+    const placement = this.#placement;
+    if (!placement) return { replicas: this.#deps.sources().map(({ id }) => id), layouts: [] };
+    const keys = listedKeys(this.#selector);
+    if (keys) return ownersOf(placement, new Set(keys.map((key) => placement.partitionOf(key))));
+    const partitions = placement.partitionsOfRange(this.#selector.from, this.#selector.to);
+    const cache = ownersOfRanges(placement);
+    const owners = cache.get(partitions) ?? ownersOf(placement, partitions);
+    cache.set(partitions, owners);
+    return owners;
+  }
+}
+
+/** Keyed by the identity of the partition array, which equal ranges share. */
+const ownersOfRanges = memoize((_: Placement) => new WeakMap<readonly number[], Owners>());
+
+const primariesOf = memoize((placement: Placement) => {
+  const lists: (readonly string[] | undefined)[] = [];
+  return (partition: number): readonly string[] =>
+    (lists[partition] ??= placement
+      .preferenceList(partition)
+      .flatMap(({ replica, role }) => (role === 'primary' ? [replica] : [])));
+});
+
+function ownersOf(placement: Placement, partitions: Iterable<number>): Owners {
+  const replicas = new Set<string>();
+  const layouts = new Map<string, readonly RegionLayout[]>();
+  for (const partition of partitions) {
+    for (const replica of primariesOf(placement)(partition)) replicas.add(replica);
+    const byRegion = placement.regionLayouts?.(partition);
+    if (byRegion) layouts.set(JSON.stringify(byRegion), byRegion);
+  }
+  return { replicas: [...replicas].sort(), layouts: [...layouts.values()] };
+}
