@@ -7,7 +7,11 @@ import {
 import { refIn } from '../../../src/replication/repair/anti-entropy/repair-keyspace.ts';
 import { toEntry } from '../../../src/data/service/entry.ts';
 import type { Caller, Store } from '../../../src/data/service/store.ts';
-import { importAfterPartialPurge, listOfOnlyChild } from '../scripts/application.ts';
+import {
+  importAfterPartialPurge,
+  listAcrossSplit,
+  listOfOnlyChild,
+} from '../scripts/application.ts';
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
@@ -178,6 +182,23 @@ function purgingHiddenVersions(): Defects {
   };
 }
 
+/** Lets a scan of the tasks take only the keys of their first range. */
+function missingSecondHalf(): Defects {
+  return {
+    store({ store, cluster }) {
+      const placeScan = cluster.placeScan.bind(cluster);
+      cluster.placeScan = (keyspace, bounds, maxFactor) => {
+        const placed = placeScan(keyspace, bounds, maxFactor);
+        const [to] = placed.splitKeys ?? [];
+        if (keyspace.name !== 'Task' || to === undefined) return placed;
+        const { targets, groups, shares, regions } = placeScan(keyspace, { to }, maxFactor);
+        return { ...placed, targets, groups, shares, regions };
+      };
+      return store;
+    },
+  };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -227,5 +248,14 @@ export const applicationControls: readonly Control[] = [
     ...{ scenario, violation: /final audit .* misses import/ },
     script: importAfterPartialPurge,
     defects: purgingHiddenVersions,
+  },
+  {
+    name: 'a query misses half of a split range',
+    ...{
+      scenario: 'application-growing',
+      violation: /in the list by parent .* is missing, although/,
+    },
+    script: listAcrossSplit,
+    defects: missingSecondHalf,
   },
 ];

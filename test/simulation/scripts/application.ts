@@ -1,8 +1,11 @@
 /** Orders of events that the users of the typed application seldom produce by chance. */
+import { bestPoint } from '../../../src/replication/placement/range-points.ts';
+import { rangesIn } from '../../../src/data/topology/range-edits.ts';
+import { OpenPages } from '../workloads/application/pages.ts';
 import { applicationOf, purgeTombstones } from '../workloads/application/scenario.ts';
 import { importOf } from '../workloads/application/operations.ts';
 import { Team } from '../workloads/application/team.ts';
-import type { Script } from './stage.ts';
+import type { Script, Stage } from './stage.ts';
 
 /** A list must have a child whose creation was acknowledged, and that nobody has moved or deleted. */
 export const listOfOnlyChild: Script = async ({ world }) => {
@@ -38,4 +41,41 @@ export const importAfterPartialPurge: Script = async (stage) => {
   await stage.losing({ to: missed ?? replicas[0], key: board.id }, () =>
     app.insist(importOf(team, board, exported)),
   );
+};
+
+/** Grows the cluster, and then moves the tasks from `key` on as far from the others as the ring allows. */
+async function moveTasksAway(stage: Stage, key: string): Promise<void> {
+  const { world, moves } = stage;
+  await moves.grow(world.servers.length);
+  await moves.settle();
+  const tasks = stage.keyspace('Task');
+  const { topology } = world.gateways[0]!.assembled.cluster;
+  const [first] = rangesIn(topology, tasks);
+  const home = stage.replicasOf('Task', key);
+  const distance = (ids: readonly string[]) => ids.filter((id) => !home.includes(id)).length;
+  const point = bestPoint(topology.members, tasks.regions ?? tasks.replicationFactor, distance)!;
+  await moves.recut([[tasks, [first!, { from: key, point }]]]);
+  await moves.settle();
+}
+
+/** A list must have the tasks of both halves of a range. */
+export const listAcrossSplit: Script = async (stage) => {
+  const app = applicationOf(stage.world);
+  const team = new Team(app);
+  const task = (await team.add('Task', await team.add('Board')))!;
+  await moveTasksAway(stage, task.id!);
+  await app.client.read({ user: task.owner, level: 'QUORUM' }, task, 'list by parent');
+  await app.insistOnPush('withoutDraft');
+};
+
+/** A page that was opened before its tasks moved must show an edit after that. */
+export const editAfterMove: Script = async (stage) => {
+  const app = applicationOf(stage.world);
+  const pages = new OpenPages(app, stage.world);
+  await stage.moves.grow(stage.world.servers.length);
+  await stage.moves.settle();
+  await pages.open();
+  await moveTasksAway(stage, '0');
+  await pages.close();
+  await app.insistOnPush('withoutDraft');
 };

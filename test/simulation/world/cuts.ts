@@ -92,7 +92,10 @@ function recut(
   if (ranges.length === 0) return rangesOfSplitKeys(roll < 0.5 ? [] : [key], String(point));
   if (roll > 0.88) return [];
   // Of many ranges, few hold a key of the scenario.
-  const { from } = index < 0.5 ? ranges.findLast((range) => range.from <= key)! : ranges[Math.floor((2 * index - 1) * ranges.length)]!;
+  const { from } =
+    index < 0.5
+      ? ranges.findLast((range) => range.from <= key)!
+      : ranges[Math.floor((2 * index - 1) * ranges.length)]!;
   if (roll < 0.3)
     return ranges.some((range) => range.from === key) ? undefined : splitAt(ranges, key);
   if (roll < 0.5) return from === '' ? undefined : mergeAt(ranges, from);

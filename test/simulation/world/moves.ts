@@ -73,10 +73,14 @@ export class Moves {
       await Promise.race([resuming.catch(() => undefined), this.#world.sleep(10_000)]);
       const topologies = running();
       const epochs = new Set(topologies.map(({ manager }) => manager.current?.epoch));
-      const isBusy = topologies.some(({ manager: { current } }) => current?.change ?? current?.queued);
+      const isBusy = topologies.some(
+        ({ manager: { current } }) => current?.change ?? current?.queued,
+      );
       if (epochs.size === 1 && !isBusy) return;
     }
-    const why = running().map(({ mover }) => mover.waitsFor).join(' | ');
+    const why = running()
+      .map(({ mover }) => mover.waitsFor)
+      .join(' | ');
     problems.push(`a change of the topology does not end: ${why}`);
   }
 
@@ -96,9 +100,13 @@ export class Moves {
   /** Starts a move to the first `count` replicas, unless they are members. Call it while no fault or change is active. */
   async grow(count: number): Promise<void> {
     const plan = `plan ${++this.#plans}`;
-    const to = this.#world.servers.slice(0, count).map(({ id, replica: { region } }) => ({ id, ...(region && { region }) }));
+    const to = this.#world.servers
+      .slice(0, count)
+      .map(({ id, replica: { region } }) => ({ id, ...(region && { region }) }));
     await this.#announce((found) =>
-      found.change || found.members.length >= count ? undefined : startChange(found, { plan, to, lost: [] }),
+      found.change || found.members.length >= count
+        ? undefined
+        : startChange(found, { plan, to, lost: [] }),
     );
   }
 

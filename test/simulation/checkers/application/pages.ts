@@ -16,6 +16,7 @@ function isMissed({ events, end }: Page, { action, input, start, acknowledged }:
   if (!first || start < first.at || events.some(({ type }) => type === 'error')) return false;
   const [label] = input['labels'].add;
   return !events.some(
-    ({ type, at, record }) => record?.['labels'].includes(label) || (type === 'FeedGap' && at > start),
+    ({ type, at, record }) =>
+      record?.['labels'].includes(label) || (type === 'FeedGap' && at > start),
   );
 }

@@ -112,7 +112,10 @@ export class Client {
     user: string,
     subject: Subject,
     via: keyof typeof subscriptions,
-    { gateway = this.#anyGateway(), onEvent }: { gateway?: number; onEvent?: (type: string, records: readonly Fields[]) => void } = {},
+    {
+      gateway = this.#anyGateway(),
+      onEvent,
+    }: { gateway?: number; onEvent?: (type: string, records: readonly Fields[]) => void } = {},
   ): () => void {
     const { request: requestFor, recordsIn } = subscriptions[via];
     const request = { user, gateway, ...requestFor(targetOf(subject)) };

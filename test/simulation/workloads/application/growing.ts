@@ -1,5 +1,8 @@
 import type { Keyspace } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
-import { rangesOfSplitKeys, type KeyRange } from '../../../../src/replication/placement/key-range.ts';
+import {
+  rangesOfSplitKeys,
+  type KeyRange,
+} from '../../../../src/replication/placement/key-range.ts';
 import { leftovers } from '../../final-state.ts';
 import type { Scenario } from '../../scenario.ts';
 import { Cuts } from '../../world/cuts.ts';
@@ -8,7 +11,15 @@ import type { World } from '../../world/world.ts';
 import { crossingMs } from '../regions/geography.ts';
 import { crossRetries, raceCascade, strandMove } from './episodes.ts';
 import { OpenPages } from './pages.ts';
-import { application, applicationOf, firstPhase, recover, secondPhase, setup, traitsOf } from './scenario.ts';
+import {
+  application,
+  applicationOf,
+  firstPhase,
+  recover,
+  secondPhase,
+  setup,
+  traitsOf,
+} from './scenario.ts';
 
 const cutsEveryMs = 400;
 const editsPerPhase = 12;

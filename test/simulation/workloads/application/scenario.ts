@@ -107,7 +107,10 @@ export async function setup(world: World, { isScaled = false } = {}): Promise<vo
   runs.set(world, { app, team, backup, purged: 0, keepsake: (await addKeepsake(app))! });
 }
 
-export function firstPhase(world: World, alongside: readonly Promise<unknown>[] = []): Promise<void> {
+export function firstPhase(
+  world: World,
+  alongside: readonly Promise<unknown>[] = [],
+): Promise<void> {
   const { app, team } = runs.get(world)!;
   return withFaults(world, [work(team, stepsPerPhase), pushSoon(app, 'withRank'), ...alongside]);
 }

@@ -54,7 +54,8 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const placement = copies ? `, regions: [${copies.join(', ')}]` : '';
   const model = (scaling = '') =>
     `@model(minimumWriteLevel: ${minimumWriteLevel}${placement} ${isScaled ? scaling : ''}) ${ownerRule}`;
-  const partitioner = (isHashed: boolean) => `partitioner: ${isHashed ? 'CONSISTENT_HASH' : 'RANGE'}`;
+  const partitioner = (isHashed: boolean) =>
+    `partitioner: ${isHashed ? 'CONSISTENT_HASH' : 'RANGE'}`;
   const onBoard = `${memberRules((record) => `${record}.boardId`)}
     @index(name: "byBoard", fields: ["boardId"])`;
   return `
