@@ -16,6 +16,7 @@ function stuck() {
   const batcher = new Batcher({
     clock,
     prepare,
+    connect: { lane: 'read' },
     connections: 1,
     maxBatchSize: 8,
     maxQueueSize: 8,

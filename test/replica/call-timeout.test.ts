@@ -27,7 +27,7 @@ const timeouts = {
   'in the queue'(clock) {
     const prepare = () => new Promise(() => undefined);
     const limits = { connections: 1, maxBatchSize: 8, maxQueueSize: 100 };
-    const batcher = new Batcher({ clock, prepare, ...limits });
+    const batcher = new Batcher({ clock, prepare, connect: { lane: 'read' }, ...limits });
     return (_ref, { deadlineMs }) => batcher.call(kind, undefined, deadlineMs);
   },
   'in flight'(clock) {

@@ -52,14 +52,7 @@ export class Connections {
     const { connectMs, requestMs } = config.timeouts;
     const isRemote = config.region !== undefined && (region ?? config.region) !== config.region;
     const { remoteConnections } = config.pool;
-    this.#clients.set(id, {
-      source: postgresChangeSource({ id, url, clock, connectMs, queryTimeoutMs: requestMs }),
-      gossipTable: Object.assign(postgresGossipTable({ id, url, clock, metrics, connectMs }), {
-        region,
-      }),
-    });
-    this.#sortGossipTables();
-    return new PostgresReplica({
+    const replica = new PostgresReplica({
       ...{ id, region, zone, url, clock, log, metrics, connectMs },
       ...config.pool,
       ...(isRemote && {
@@ -72,6 +65,20 @@ export class Connections {
         await migrate(url, { replica: id, log, timeoutMs: migrationTimeoutMs });
       },
     });
+    const table = postgresGossipTable({
+      id,
+      url,
+      clock,
+      metrics,
+      connectMs,
+      shared: replica.shared,
+    });
+    this.#clients.set(id, {
+      source: postgresChangeSource({ id, url, clock, connectMs, queryTimeoutMs: requestMs }),
+      gossipTable: Object.assign(table, { region }),
+    });
+    this.#sortGossipTables();
+    return replica;
   }
 
   async close(id: string): Promise<void> {

@@ -134,7 +134,7 @@ export const configSchema = z
       .readonly()
       .prefault({})
       .describe(
-        'Connections from one gateway to each replica. After an idle minute, one of each kind stays open.',
+        'Connections from one gateway to each replica. After 30 seconds of little load, one stays open for everything, or four to another region.',
       ),
     shutdown: z
       .strictObject({

@@ -10,6 +10,7 @@ import type {
 } from '../gossip-table.ts';
 import { Batcher } from './batching/batcher.ts';
 import { exchangeNotes, tenantSizes } from './statements/gossip-statements.ts';
+import type { SharedConnections } from './batching/shared-connections.ts';
 import { alone } from './batching/call-kind.ts';
 
 export interface PostgresGossipTableOptions {
@@ -18,15 +19,17 @@ export interface PostgresGossipTableOptions {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly connectMs: number;
+  readonly shared?: SharedConnections;
 }
 
 export function postgresGossipTable(options: PostgresGossipTableOptions): GossipTable {
-  const { id, url, clock, metrics, connectMs } = options;
+  const { id, url, clock, metrics, connectMs, shared } = options;
   const batcher = new Batcher({
     replica: id,
     clock,
     metrics,
     connections: 1,
+    shared,
     maxBatchSize: 1,
     maxQueueSize: 1_000,
     connect: { url, clock, connectMs, lane: 'control' },

@@ -11,7 +11,7 @@ import type {
 } from '../identity.ts';
 import type { CallOptions } from '../replica.ts';
 import { Batcher } from './batching/batcher.ts';
-import type { ClockReading } from './connection/clock-offset.ts';
+import type { SharedConnections } from './batching/shared-connections.ts';
 import { maxConnectMs, type Connection, type Row } from './connection/connection.ts';
 import { levelOfSession } from './gateway-names.ts';
 import { parseIdentity, parseObservation } from './identity-rows.ts';
@@ -26,7 +26,7 @@ export interface PostgresIdentityOptions {
   readonly metrics: Metrics;
   readonly connectMs: number;
   readonly prepare: (force: boolean) => Promise<void>;
-  readonly onClockRead?: (reading: ClockReading) => void;
+  readonly shared?: SharedConnections;
 }
 
 export class PostgresIdentity implements IdentityStore {
@@ -38,13 +38,14 @@ export class PostgresIdentity implements IdentityStore {
   #locationQuery = { server: true, timeline: true };
 
   constructor(options: PostgresIdentityOptions) {
-    const { id, url, clock, metrics, connectMs, prepare } = options;
+    const { id, url, clock, metrics, connectMs, prepare, shared } = options;
     this.#options = options;
     this.#batcher = new Batcher({
       replica: id,
       clock,
       metrics,
       connections: 1,
+      shared,
       maxBatchSize: 1,
       maxQueueSize: 1_000,
       connect: { url, clock, connectMs, lane: 'control' },
@@ -90,11 +91,13 @@ export class PostgresIdentity implements IdentityStore {
   }
 
   async readClock({ deadlineMs }: CallOptions): Promise<number> {
-    const { clock, onClockRead } = this.#options;
+    const { clock, shared } = this.#options;
     const sentMs = clock.nowMs();
     const [row] = await this.run({ statement: sql.readClock, writes: false }, [], deadlineMs);
     const serverMs = Number(row?.[0]);
-    onClockRead?.({ sentMs, receivedMs: clock.nowMs(), serverMs });
+    const reading = { sentMs, receivedMs: clock.nowMs(), serverMs };
+    // After a clock step, statement deadlines would otherwise be wrong until each connection is used.
+    for (const { connection } of shared?.openSlots ?? []) connection?.observeClock(reading);
     return serverMs;
   }
 

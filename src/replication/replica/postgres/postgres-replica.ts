@@ -31,6 +31,7 @@ import type { ReplicaIdentity } from '../identity.ts';
 import { acceptKind, isPlainAccept } from './calls/accept-calls.ts';
 import { Batcher } from './batching/batcher.ts';
 import { alone } from './batching/call-kind.ts';
+import { SharedConnections } from './batching/shared-connections.ts';
 import { callKinds, pingKind } from './calls/cell-calls.ts';
 import { createPreparer } from './calls/prepare-calls.ts';
 import { onlyCell, readDigests, readInFull } from './calls/read-calls.ts';
@@ -84,6 +85,7 @@ export class PostgresReplica implements Replica {
   readonly #collectKind: ReturnType<typeof digestCalls.collectKind>;
   readonly #retireKind: ReturnType<typeof retireKind>;
   readonly identityStore: PostgresIdentity;
+  readonly shared: SharedConnections;
   readonly #reads: Batcher;
   readonly #writes: Batcher;
   readonly #prepare: ReturnType<typeof createPreparer>;
@@ -106,11 +108,11 @@ export class PostgresReplica implements Replica {
     this.#hintKinds = hintKinds(options.clock);
     this.#collectKind = digestCalls.collectKind(options.clock);
     this.#retireKind = retireKind(options.clock);
+    this.shared = new SharedConnections({ clock: options.clock, isDistant: options.isRemote });
     this.identityStore = new PostgresIdentity({
       ...options,
       prepare: (force) => this.#migration.ensureMigrated(force),
-      // After a clock step, statement deadlines would otherwise be wrong until each connection is used.
-      onClockRead: (reading) => this.#writes.observeClock(reading),
+      shared: this.shared,
     });
     this.#notifier = new ChangeNotifier(options.clock, (wake) =>
       this.#reads.call(wake, undefined, options.clock.monotonicMs() + 1000),
@@ -338,6 +340,7 @@ export class PostgresReplica implements Replica {
       clock,
       metrics,
       connections,
+      shared: this.shared,
       weightOf,
       isDistant: isRemote,
       maxBatchSize: 256,

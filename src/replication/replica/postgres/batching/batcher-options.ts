@@ -1,12 +1,15 @@
 import type { Clock } from '../../../../base/runtime/clock.ts';
 import type { Metrics } from '../../../../base/runtime/metrics.ts';
 import type { Connection, ConnectOptions } from '../connection/connection.ts';
+import type { SharedConnections } from './shared-connections.ts';
 
 export interface BatcherOptions {
   readonly replica: string;
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly connections: number;
+  /** Joins the other batchers of the same replica. */
+  readonly shared?: SharedConnections | undefined;
   /** True for a replica in another region. See `Pacing`. */
   readonly isDistant?: boolean | undefined;
   /** Maximum number of calls per statement. */

@@ -1,7 +1,6 @@
 import type { Cancel } from '../../../../base/runtime/clock.ts';
 import { readMeterOf } from '../../read-meter.ts';
-import { ReadOnlyError, ReplicaError, responseDropped } from '../../replica.ts';
-import type { ClockReading } from '../connection/clock-offset.ts';
+import { ReadOnlyError, ReplicaError, responseDropped, StaleTopologyError } from '../../replica.ts';
 import { connect, type Connection, NotMigratedError } from '../connection/connection.ts';
 import { toReplicaError } from '../connection/errors.ts';
 import { FairQueue } from './fair-queue.ts';
@@ -26,13 +25,12 @@ import { isRefused, MeteredRows } from './metered-rows.ts';
 import { minDistantConnections, Pacing } from './pacing.ts';
 import { reportBacklog } from './report-backlog.ts';
 import { runBatch } from './run-batch.ts';
+import { SharedConnections, type Sharer } from './shared-connections.ts';
 import {
   createSlot,
   isRowLocked,
   needsLastConnection,
   occupy,
-  idleTimeoutMs,
-  takeIdleConnections,
   inFlightBatches,
   vacate,
   type Slot,
@@ -47,7 +45,7 @@ const reconnectDelayMs = 100;
  *
  * Each connection has at most one batch in flight, while the next one accumulates. There is no batching timer, so an
  * idle system adds no delay and a busy one makes larger batches. More connections are used as the queue grows (see
- * `shouldSendBatch`).
+ * `shouldSendBatch`). Under light load, it borrows them from the replica's other batchers (see `SharedConnections`).
  *
  * Sending before the end of the tick would shrink batches and cost up to 20% of write throughput. A single batch in
  * flight per replica would gain at most 10%, but every call would wait a round trip behind the others.
@@ -60,8 +58,11 @@ export class Batcher {
   readonly #queue: FairQueue<PendingCall>;
   #isFlushScheduled = false;
   #cancelWatchdog: Cancel | undefined;
-  #cancelIdleTimer: Cancel | undefined;
+  readonly #shared: SharedConnections;
+  readonly #sharer: Sharer;
   #closed = false;
+  /** A new gateway knows nothing of its load or its distance, so each batcher starts with a connection of its own. */
+  #isNew = true;
   #reconnectAtMs = 0;
   /** The time of the current flush, shared by all checks in it. */
   #nowMs = 0;
@@ -80,6 +81,16 @@ export class Batcher {
       coalesce,
     });
     this.#slots = Array.from({ length: options.connections }, createSlot);
+    this.#shared = options.shared ?? new SharedConnections(options);
+    this.#sharer = {
+      lane: options.connect.lane,
+      slots: this.#slots,
+      wake: () => this.#scheduleFlush(),
+      replace: (slot) => {
+        if (!this.#isOpening) void this.#open(slot);
+      },
+    };
+    this.#shared.join(this.#sharer);
   }
 
   /** A call that continues an earlier one passes the `meterBatch` in which that was made. */
@@ -118,6 +129,7 @@ export class Batcher {
         settled: false,
       };
       this.#queue.push(pending);
+      this.#shared.countCall(pending);
       this.#startWatchdog();
       if (this.#isFlushScheduled) return;
       // A call that waits for a row lock needs no flush now. The batch that holds the lock flushes when it ends.
@@ -125,14 +137,10 @@ export class Batcher {
     });
   }
 
-  observeClock(reading: ClockReading): void {
-    for (const { connection } of this.#slots) connection?.observeClock(reading);
-  }
-
   async close(): Promise<void> {
     this.#closed = true;
     this.#cancelWatchdog?.();
-    this.#cancelIdleTimer?.();
+    this.#shared.leave(this.#sharer);
     for (const pending of this.#queue.drain())
       rejectCall(pending, new ReplicaError('DOWN', 'this gateway is shutting down', false));
     const open = this.#slots.flatMap(({ connection }) => (connection ? [connection] : []));
@@ -153,18 +161,31 @@ export class Batcher {
     this.#nowMs = this.#options.clock.monotonicMs();
     this.#sendQueued();
     const spare = this.#pacing?.spareToOpen(this.#slots);
-    if (spare) void this.#open(spare);
+    if (spare && (this.#shared.isBusy(this.#nowMs) || this.#shared.size < minDistantConnections))
+      void this.#open(spare);
   }
 
   #sendQueued(): void {
-    for (const slot of this.#slots) {
-      if (slot.batch) continue;
-      const kind = this.#queue.nextKind(this.#dropIfExpired);
-      if (!kind || !this.#shouldSend(kind)) return;
-      if (slot.connection) void this.#send(slot, slot.connection, this.#takeBatch(kind));
-      // Open connections one at a time. A busy server may complete none of several concurrent handshakes.
-      else if (!this.#slots.some(({ opening }) => opening)) void this.#open(slot);
+    for (let left = this.#slots.length; left > 0; left -= 1) {
+      const slot =
+        this.#slots.find(({ connection, batch }) => connection && !batch) ??
+        this.#slots.find(({ opening, batch }) => !opening && !batch);
+      const kind = slot && this.#queue.nextKind(this.#dropIfExpired);
+      if (!slot || !kind || !this.#shouldSend(kind)) return;
+      if (!slot.connection && !this.#isNew) this.#shared.borrow(this.#sharer, slot, this.#nowMs);
+      if (!slot.connection) {
+        // Open connections one at a time. A busy server may complete none of several concurrent handshakes.
+        if (this.#isOpening) return;
+        if (this.#isNew || this.#shared.needsAnother(this.#queue, this.#nowMs))
+          void this.#open(slot);
+        return;
+      }
+      void this.#send(slot, slot.connection, this.#takeBatch(kind));
     }
+  }
+
+  get #isOpening(): boolean {
+    return this.#slots.some(({ opening }) => opening);
   }
 
   /** If this returns false, the next response, call or watchdog check triggers another flush. */
@@ -177,8 +198,9 @@ export class Batcher {
       maxBatchSize,
       isBatchable: kind.alone !== true,
     };
-    if (this.#pacing) return this.#pacing.shouldSend(this.#slots, waiting, this.#nowMs);
-    return shouldSendBatch(inFlight, waiting, this.#nowMs);
+    if (!this.#pacing) return shouldSendBatch(inFlight, waiting, this.#nowMs);
+    const usable = [...this.#slots, ...this.#shared.offersTo(this.#sharer, this.#nowMs)];
+    return this.#pacing.shouldSend(usable, waiting, this.#nowMs);
   }
 
   /** Takes the next batch of `kind` from the queue, sorted by key so that rows are locked in a consistent order. */
@@ -214,11 +236,15 @@ export class Batcher {
     try {
       const size = batch.reduce((sum, { rows }) => sum + (rows === Infinity ? 1 : rows), 0);
       metrics.batchSize.observe({ replica, call: kind.name }, size);
+      const { lane } = this.#sharer;
+      if (connection.lane !== lane && !kind.statement.suitsAnyLane) await connection.setLane(lane);
       const sentMs = clock.nowMs();
       const calls = batch.map(({ call }) => call);
       const rows = await runBatch(connection, kind, calls, metered.onRow);
+      const elapsedMs = clock.monotonicMs() - slot.sentMs;
+      this.#shared.observe(elapsedMs);
       // A distant replica's calls wait because of pacing, which is no sign of overload.
-      if (this.#pacing) this.#pacing.observe(clock.monotonicMs() - slot.sentMs);
+      if (this.#pacing) this.#pacing.observe(elapsedMs);
       else reportBacklog(batch, slot.sentMs, this.#options);
       observeClock(kind, rows, { connection, sentMs, receivedMs: clock.nowMs() });
       assertSameIncarnation(kind, rows, connection);
@@ -235,20 +261,26 @@ export class Batcher {
       });
       if (kind.locksRow) this.#options.onWritten(batch);
     } catch (error) {
-      const failure = toReplicaError(error, kind.writes);
-      // If every caller gave up, the watchdog closed the connection, which says nothing about the server.
-      const isAbandoned = batch.flatMap(withCoalesced).every(({ settled }) => settled);
-      if (failure.fault === 'DOWN' && !isAbandoned) this.#lastError = failure;
-      if (failure instanceof ReadOnlyError) this.#discardConnection(slot, failure);
-      for (const pending of batch)
-        if (canRequeue(pending, failure) && !this.#closed) this.#queue.push(pending);
-        else rejectCall(pending, failure);
+      this.#fail(slot, batch, toReplicaError(error, kind.writes));
     } finally {
       metered.release();
       vacate(slot);
+      this.#shared.wakeWaiting();
       // Wait for the end of the tick, so that calls triggered by these responses join the next batch.
       this.#scheduleFlush();
     }
+  }
+
+  #fail(slot: Slot, batch: readonly PendingCall[], failure: ReplicaError): void {
+    // If every caller gave up, the watchdog closed the connection, which says nothing about the server.
+    const isAbandoned = batch.flatMap(withCoalesced).every(({ settled }) => settled);
+    if (failure.fault === 'DOWN' && !isAbandoned) this.#lastError = failure;
+    if (failure.fault !== 'TIMEOUT' && !(failure instanceof StaleTopologyError))
+      this.#shared.stopSharing();
+    if (failure instanceof ReadOnlyError) this.#discardConnection(slot, failure);
+    for (const pending of batch)
+      if (canRequeue(pending, failure) && !this.#closed) this.#queue.push(pending);
+      else rejectCall(pending, failure);
   }
 
   /** A session opened while the database was read-only stays read-only, so it has to be replaced. */
@@ -268,17 +300,19 @@ export class Batcher {
       return;
     }
     slot.opening = true;
+    this.#isNew = false;
     this.#pacing?.onConnecting(nowMs);
     try {
       await this.#options.prepare(this.#lastError instanceof NotMigratedError);
-      const lost = { reason: '' };
-      const connection: Connection = await connect({
+      const lost: { reason: string; connection?: Connection } = { reason: '' };
+      const connection = await connect({
         ...this.#options.connect,
         onLost: (reason) => {
           lost.reason = reason;
-          if (slot.connection === connection) slot.connection = undefined;
+          if (lost.connection) this.#shared.onLost(lost.connection);
         },
       });
+      lost.connection = connection;
       await this.#options.onConnected(connection).catch((error: unknown) => {
         connection.destroy();
         throw error;
@@ -291,7 +325,7 @@ export class Batcher {
       slot.connection = connection;
       slot.sentMs = this.#options.clock.monotonicMs();
       this.#lastError = undefined;
-      this.#scheduleIdleClose();
+      this.#shared.onOpened(connection, this.#sharer.lane);
     } catch (error) {
       this.#lastError = toReplicaError(error);
       this.#reconnectAtMs = this.#options.clock.monotonicMs() + reconnectDelayMs;
@@ -302,26 +336,18 @@ export class Batcher {
     }
   }
 
-  #scheduleIdleClose(): void {
-    if (this.#closed || this.#slots.filter(({ connection }) => connection).length < 2) return;
-    const { clock } = this.#options;
-    this.#cancelIdleTimer?.();
-    this.#cancelIdleTimer = clock.after(idleTimeoutMs, () => {
-      const kept = this.#pacing ? minDistantConnections : 1;
-      for (const connection of takeIdleConnections(this.#slots, clock.monotonicMs(), kept))
-        void connection.close().catch(() => undefined);
-      this.#scheduleIdleClose();
-    });
-  }
-
   /** A method, so that TypeScript does not assume that `#closed` is unchanged after an `await`. */
   #hasClosed(): boolean {
     return this.#closed;
   }
 
+  get #hasConnection(): boolean {
+    return this.#slots.some(({ connection }) => connection) || this.#shared.size > 0;
+  }
+
   /** Rejects the queued calls if no connection is open, so that they do not wait for their deadlines. */
   #rejectQueued(error: ReplicaError): void {
-    if (this.#slots.some(({ connection }) => connection)) return;
+    if (this.#hasConnection) return;
     for (const pending of this.#queue.drain()) rejectCall(pending, error);
   }
 
@@ -344,7 +370,7 @@ export class Batcher {
     const isLate = (pending: PendingCall): boolean =>
       !pending.settled && pending.deadlineMs <= nowMs;
     // If any connection is open, the replica is up and the calls timed out because it was busy.
-    const isOpen = this.#slots.some(({ connection }) => connection);
+    const isOpen = this.#hasConnection;
     for (const pending of this.#queue) {
       if (pending.settled || pending.sendByMs > nowMs) continue;
       const connectError = isOpen ? undefined : this.#lastError;
@@ -358,8 +384,9 @@ export class Batcher {
       // A busy or distant server may still respond, and reconnecting would only add to its load.
       const isSilent = nowMs - slot.sentMs >= this.#options.connect.connectMs;
       if (isSilent && slot.batch.flatMap(withCoalesced).every(({ settled }) => settled)) {
-        slot.connection?.destroy();
-        slot.connection = undefined;
+        const { connection } = slot;
+        if (connection) this.#shared.onLost(connection);
+        connection?.destroy();
       }
     }
     if (this.#queue.size > 0) this.#flush();

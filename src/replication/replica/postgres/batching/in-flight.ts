@@ -1,5 +1,5 @@
 /** A batch that takes longer is waiting on a lock, the disk or the network. */
-const lateAfterMs = 20;
+export const lateAfterMs = 20;
 
 /** A batch that takes this long is probably waiting for another transaction's lock. */
 const blockedAfterMs = 500;

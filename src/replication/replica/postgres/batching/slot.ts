@@ -61,7 +61,7 @@ export function needsLastConnection(slots: readonly Slot[], { isLarge }: Pending
   return isLarge && slots.length > 2 && slots.filter((slot) => !slot.isLarge).length === 1;
 }
 
-export const idleTimeoutMs = 60_000;
+export const idleTimeoutMs = 30_000;
 
 /**
  * Removes and returns idle connections, each of which costs the server a process and several megabytes. `kept` stay
@@ -71,11 +71,12 @@ export function takeIdleConnections(
   slots: readonly Slot[],
   nowMs: number,
   kept = 1,
+  neededMs = ({ sentMs }: Slot): number => sentMs,
 ): readonly Connection[] {
   const others = slots.filter(({ connection }) => connection).slice(kept);
   return others.flatMap((slot) => {
-    const { connection, batch, sentMs } = slot;
-    if (!connection || batch || nowMs - sentMs < idleTimeoutMs) return [];
+    const { connection, batch } = slot;
+    if (!connection || batch || nowMs - neededMs(slot) < idleTimeoutMs) return [];
     slot.connection = undefined;
     return [connection];
   });

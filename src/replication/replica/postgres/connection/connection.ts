@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import pg from 'pg';
 import type { Cancel, Clock } from '../../../../base/runtime/clock.ts';
 import { ConnectTimeoutError, ReplicaError } from '../../replica.ts';
@@ -7,15 +8,23 @@ import { sqlStateOf, toReplicaError } from './errors.ts';
 import { gatewayName } from '../gateway-names.ts';
 import { parseIdentity } from '../identity-rows.ts';
 import { PreparedStatements, type OnRow, type Row } from './prepared.ts';
-import { destroySession, openSession, streamOf } from './session.ts';
+import { destroySession, openSession, streamOf, type Settings } from './session.ts';
 import { identify } from '../statements/identity-statements.ts';
 import { checkClientConnection, type Statement } from '../statements/statements.ts';
+
+/** Selects the session settings. `write` forces nested loops, so that rows are locked in input order. */
+export type Lane = 'read' | 'write' | 'control';
 
 /** An open Postgres session whose database has been identified. */
 export interface Connection {
   /** The identity read at connect time, or the one last passed to `setIdentity`. */
   readonly identity: ReplicaIdentity;
   setIdentity(identity: ReplicaIdentity): void;
+  readonly lane: Lane;
+  /** Gives the session the settings that it would have if it had been opened for this lane. */
+  setLane(lane: Lane): Promise<void>;
+  /** True if the database was read-only when the session began. */
+  readonly isReadOnly: boolean;
   /** The replica's clock minus the gateway's. */
   readonly clockOffsetMs: number;
   observeClock(reading: ClockReading): void;
@@ -34,8 +43,7 @@ export interface ConnectOptions {
   readonly clock: Clock;
   /** Maximum silence from the server while connecting. A frozen server accepts TCP but never responds. */
   readonly connectMs: number;
-  /** Selects the session settings. `write` forces nested loops, so that rows are locked in input order. */
-  readonly lane: 'read' | 'write' | 'control';
+  readonly lane: Lane;
   readonly onLost: (reason: string) => void;
 }
 
@@ -72,6 +80,14 @@ const settings = {
   control: { statement_timeout: 0, lock_timeout: 5_000, jit: 'off' },
 } as const;
 
+/** A null value resets a setting that only other lanes have. */
+function assignmentsOf(lane: Lane): string {
+  const own: Settings = settings[lane];
+  const names = new Set(Object.values(settings).flatMap((one) => Object.keys(one)));
+  const valueOf = (name: string): string => (name in own ? `'${own[name]}'` : 'null');
+  return Array.from(names, (name) => `set_config('${name}', ${valueOf(name)}, false)`).join(', ');
+}
+
 /**
  * Connecting takes up to ten round trips, and a busy or distant server may need `connectMs` for each. Giving up while
  * it still responds would restart the work and might never finish.
@@ -80,6 +96,12 @@ const maxHandshakeRoundTrips = 10;
 
 export function maxConnectMs(connectMs: number): number {
   return connectMs * maxHandshakeRoundTrips;
+}
+
+/** A setting that the server reports of its own accord when a session begins. */
+interface ParameterStatus {
+  readonly parameterName: string;
+  readonly parameterValue: string;
 }
 
 /** Opens a connection. Rejects with a `ReplicaError` (`DOWN` or `REFUSED`). */
@@ -92,9 +114,14 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
     isOpen = false;
     options.onLost(reason);
   };
-  const latest: { client?: pg.Client } = {};
+  const latest: { client?: pg.Client; isReadOnly: boolean } = { isReadOnly: false };
   const onClient = (client: pg.Client): void => {
     latest.client = client;
+    const { connection } = client as unknown as { connection: EventEmitter };
+    connection.on('parameterStatus', ({ parameterName, parameterValue }: ParameterStatus) => {
+      if (parameterName === 'default_transaction_read_only')
+        latest.isReadOnly = parameterValue === 'on';
+    });
     client.on('error', (error) => handleLoss(toReplicaError(error).message));
     client.on('end', () => handleLoss('the connection was closed'));
   };
@@ -111,7 +138,7 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
     const identity = parseIdentity(await queryIdentity(client), clock.nowMs());
     await enableDisconnectCheck(client);
     isOpen = true;
-    return wrapClient(client, options, identity);
+    return wrapClient(client, { ...options, isReadOnly: latest.isReadOnly }, identity);
   } catch (error) {
     abort();
     const isLate = clock.monotonicMs() - startMs >= connectMs;
@@ -190,9 +217,11 @@ async function queryIdentity(client: pg.Client): Promise<Row | undefined> {
 
 function wrapClient(
   client: pg.Client,
-  { clock, connectMs }: ConnectOptions,
+  options: ConnectOptions & Pick<Connection, 'isReadOnly'>,
   initial: ReplicaIdentity,
 ): Connection {
+  const { clock, connectMs, isReadOnly } = options;
+  let { lane } = options;
   let { clockOffsetMs } = initial;
   let identity = initial;
   const statements = new PreparedStatements(client);
@@ -203,6 +232,14 @@ function wrapClient(
     setIdentity(next) {
       identity = next;
     },
+    get lane() {
+      return lane;
+    },
+    async setLane(next) {
+      await client.query(`select ${assignmentsOf(next)}`);
+      lane = next;
+    },
+    isReadOnly,
     get clockOffsetMs() {
       return clockOffsetMs;
     },

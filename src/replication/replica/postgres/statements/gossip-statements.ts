@@ -3,6 +3,7 @@ import type { Statement } from './statements.ts';
 /** Each gateway writes only its own rows, and locks them in key order. */
 export const exchangeNotes: Statement = {
   name: 'quorate_exchange_notes',
+  suitsAnyLane: true,
   text: `
     with told as (
       insert into tenant_use (tenant, gateway, told, told_at)

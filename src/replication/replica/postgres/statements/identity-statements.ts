@@ -23,6 +23,7 @@ export function identify({ server, timeline }: LocationQuery): Statement {
   const oid = '(select d.oid from pg_database d where d.datname = current_database())';
   return {
     name: `quorate_identify${server ? '' : '_without_server'}${timeline ? '' : '_without_timeline'}`,
+    suitsAnyLane: true,
     text: `
     select r.incarnation::text, extract(epoch from clock_timestamp()) * 1000, r.state,
       extract(epoch from clock_timestamp() - r.state_since) * 1000, r.repair_cause, r.cluster, r.name, r.fence,
@@ -38,6 +39,7 @@ export function identify({ server, timeline }: LocationQuery): Statement {
 /** Reads the server's wall time, in Unix ms. */
 export const readClock: Statement = {
   name: 'quorate_read_clock',
+  suitsAnyLane: true,
   text: 'select extract(epoch from clock_timestamp()) * 1000',
 };
 
@@ -54,6 +56,7 @@ export const changeStatus: Statement = {
 
 export const bumpHeartbeat: Statement = {
   name: 'quorate_beat',
+  suitsAnyLane: true,
   text: `update replica set fence = fence + 1 where incarnation = $1::uuid returning fence`,
 };
 
@@ -140,6 +143,7 @@ export const readWitnesses: Statement = {
 /** Must match `newerObservation` in replication/replica/identity.ts. */
 export const saveWitnesses: Statement = {
   name: 'quorate_remember',
+  suitsAnyLane: true,
   text: `
     insert into witnesses as w (replica, incarnation, fence, xid, server, timeline)
     select * from unnest($1::text[], $2::uuid[], $3::int8[], $4::xid8[], $5::text[], $6::int[]) order by 1

@@ -5,6 +5,8 @@ import { keyColumns, batchInput, parameterAfter, matchesCall } from './batch-inp
 export interface Statement {
   readonly name: string;
   readonly text: string;
+  /** Set for a quick statement that works under the settings of every lane, so that a connection need not change them. */
+  readonly suitsAnyLane?: true;
 }
 
 /**
@@ -16,6 +18,7 @@ export const responder = `case when pg_is_in_recovery() then 'a standby' when r.
 
 export const ping: Statement = {
   name: 'quorate_ping',
+  suitsAnyLane: true,
   text: `select ${responder} from replica r`,
 };
 
