@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import { digestOf, storedBytes } from '../../src/replication/causality/cell-codec.ts';
 import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causality/cell.ts';
 import { createLwwCell } from '../../src/replication/causality/convergence.ts';
+import { deletedAtMs } from '../../src/replication/causality/deleted-at.ts';
 import { PI } from '../../src/replication/causality/dot.ts';
 import { tokenOf } from '../../src/replication/placement/token.ts';
 import {
@@ -176,6 +177,50 @@ describe.each([
     const tokens = [fullRing];
     const page = await replica.keyDigests({ ...scope(), tokens, limit: 10 }, inTime());
     expect(page).toEqual({ keys: [], exhausted: true });
+  });
+
+  test('summarize small keyspaces page by page', async () => {
+    const tenant = `summarized-${storageName}`;
+    const [live, other] = [next(emptyCell), next(emptyCell)];
+    const deleted = next(live, { value: null, atUs: 9_000 * second });
+    const contents = {
+      a: { x: live, y: other },
+      b: { y: other, x: live },
+      c: { x: other, y: live },
+      d: { x: deleted },
+      e: { x: live, y: live, z: live, zz: live },
+    };
+    for (const [name, cells] of Object.entries(contents))
+      for (const [key, cell] of Object.entries(cells))
+        await replica.swap(
+          { tenant, storageName: name, key },
+          { expected: 0n, next: cell },
+          inTime(),
+        );
+    for (const name of ['b', 'f'])
+      await replica.prepare({ tenant, storageName: name, key: 'promised' }, 5, inTime());
+    const page = (after: string, limit: number) =>
+      replica.summarizeKeyspaces(
+        { after: { tenant, storageName: after }, limit, maxRows: 3 },
+        inTime(),
+      );
+    const all = [...(await page('', 2)), ...(await page('b', 4))];
+    expect(all.map((summary) => summary.storageName).join('')).toBe('abcdef');
+    const [a, b, c, d, e, f] = all;
+    expect(a).toMatchObject({
+      tenant,
+      rows: 2,
+      digest: expect.any(String),
+      deadSinceMs: undefined,
+    });
+    expect(b).toEqual({ ...a, storageName: 'b' });
+    expect(c!.digest).not.toBe(a!.digest);
+    expect(d!.deadSinceMs).toBe(deletedAtMs(deleted));
+    expect(e!.digest).toBeUndefined();
+    expect(f).toMatchObject({ rows: 0, digest: '' });
+    await subject.forgetTokens?.();
+    if (subject.forgetTokens) expect((await page('', 1))[0]!.digest).toBeUndefined();
+    while ((await replica.fillTokens(1_000, inTime())) > 0);
   });
 
   test('reflect LWW writes', async () => {

@@ -202,7 +202,7 @@ async function dropKeyspace() {
 const others =
   `ping close read readMany readDigests scan pageDigest pollChanges history claimNumber raiseFence
   readIndexes readTerms countEntries listIntents listDeadCells listTombstones bucketDigests keyDigests copyOut
-  sampleSizes claimRepair reportRepair putHint claimHints removeHints countHints hasHintFor expireHints openBarrier`.split(
+  sampleSizes summarizeKeyspaces claimRepair reportRepair putHint claimHints removeHints countHints hasHintFor expireHints openBarrier`.split(
     /\s+/,
   );
 

@@ -95,6 +95,7 @@ const calls = {
   sampleSizes: [sampleKind([{ ...scope, limit: 10, listsKeys: true }])],
   copyOut: [copyOutKind({ ...scope, tokens, limit: 10, bytes: 1e6 })],
   copyIn: [copyInKind({ ...scope, columns: copied }, { clock, deadlineMs, epoch: 1 })],
+  summaries: [digests.summariesKind({ limit: 10, maxRows: 10 })],
   withoutToken: [digests.withoutTokenKind(10)],
   fillTokens: [digests.fillKind([['t'], ['k'], [ref.key], [1], [null], [1]])],
   tombstones: [digests.tombstonesKind({ ...scope, beforeMs: 9, limit: 10 })],

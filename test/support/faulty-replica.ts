@@ -229,6 +229,8 @@ export class FaultyReplica implements Replica {
   }
   sampleSizes: Replica['sampleSizes'] = (requests, options) =>
     this.#act('digests', undefined, options, () => this.inner.sampleSizes(requests));
+  summarizeKeyspaces: Replica['summarizeKeyspaces'] = (request, options) =>
+    this.#act('digests', undefined, options, () => this.inner.summarizeKeyspaces(request));
   fillTokens(_limit: number, options: CallOptions): Promise<number> {
     return this.#act('digests', undefined, options, () => this.inner.fillTokens());
   }

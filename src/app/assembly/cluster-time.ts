@@ -32,7 +32,8 @@ interface ClusterTimeOptions {
   readonly replicas: readonly Replica[];
 }
 
-const measureIntervalMs = 1_000;
+/** Clocks drift by less than a millisecond in this time, and a step of the local one is noticed at once. */
+const measureIntervalMs = 3_000;
 
 /** Derives cluster time from the replicas' clocks. In-memory replicas have none, so they use the local clock. */
 export function assembleClusterTime(

@@ -23,7 +23,7 @@ import type { LoadedExtensions } from '../../api/graphql/extensions/extensions.t
 import { loadDocumentPolicy } from './trusted-documents.ts';
 import { isUnavailable, logOutages } from '../../replication/replica/guard/outages.ts';
 import { WrongDatabaseError } from '../../replication/replica/wrong-database.ts';
-import { systemClock, type Clock } from '../../base/runtime/clock.ts';
+import { systemClock } from '../../base/runtime/clock.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import { collectProcessMetrics, createMetrics, type Metrics } from '../../base/runtime/metrics.ts';
 import type { Tracing } from '../../base/runtime/tracing.ts';
@@ -134,7 +134,7 @@ function openComponents(
   const { config, log, mode, metrics, readReplicas: read } = options;
   const weights: TenantWeights = { of: () => 1 };
   const connections = new Connections({ config, clock, log, metrics, weights });
-  const assembled = openStore({ ...options, clock, connections });
+  const assembled = openStore({ ...options, scheduler, connections });
   scheduler.stayActiveWhile(() => hasBackgroundWork(assembled));
   const tenancy = openTenancy({ config, mode, assembled });
   const { tenants, authenticator, audit } = tenancy;
@@ -192,7 +192,7 @@ function openComponents(
 }
 
 function openStore(deps: {
-  clock: Clock;
+  scheduler: IdleScheduler;
   config: Config;
   log: Log;
   metrics: Metrics;
@@ -200,9 +200,9 @@ function openStore(deps: {
   connections: Connections;
   initialMembers?: readonly string[] | undefined;
 }): AssembledStore {
-  const { clock, config, log, metrics, tracing, connections, initialMembers } = deps;
+  const { scheduler, config, log, metrics, tracing, connections, initialMembers } = deps;
   return assembleStore({
-    clock,
+    clock: scheduler.clock,
     random,
     log,
     metrics,
@@ -224,6 +224,7 @@ function openStore(deps: {
       ...config.topology,
       gateway: `${hostname()}, process ${process.pid}`,
       gossipTables: () => connections.gossipTables,
+      staysActive: scheduler.staysActive,
       ...(initialMembers ? { initialMembers } : {}),
     },
     ...toRepairOptions(config.repair),

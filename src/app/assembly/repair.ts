@@ -15,6 +15,7 @@ import { AntiEntropy } from '../../replication/repair/anti-entropy/anti-entropy.
 import type { RepairKeyspace } from '../../replication/repair/anti-entropy/repair-keyspace.ts';
 import { RepairLoop } from '../../replication/repair/anti-entropy/repair-loop.ts';
 import { TombstoneReaper } from '../../replication/repair/anti-entropy/tombstone-reaper.ts';
+import type { ScanDuty } from '../../replication/gossip/scan-duty.ts';
 import type { ReadRepair } from '../../replication/repair/read-repair.ts';
 import { Retirer } from '../../replication/repair/retirement/retirer.ts';
 import type { GuardedReplica } from '../../replication/replica/guard/guarded-replica.ts';
@@ -48,6 +49,7 @@ export interface RepairDeps {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly owner: string;
+  readonly duty: ScanDuty;
   readonly cluster: Cluster;
   readonly directory: Directory;
   readonly consensus: Consensus;
@@ -93,7 +95,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
       return [...cluster.systemKeyspaces, ...mirrored].map(toRepairKeyspace);
     });
   const retirer = new Retirer({
-    ...{ clock, random, log, metrics, repair: deps.repair },
+    ...{ clock, random, log, metrics, repair: deps.repair, duty: deps.duty },
     get replicas() {
       return cluster.replicas;
     },
@@ -120,6 +122,8 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     clock,
     random,
     log,
+    metrics,
+    members: () => cluster.members,
     antiEntropy,
     reaper,
     keyspaces: keyspacesOrMirrored,

@@ -28,6 +28,7 @@ import { finishRound } from '../../replication/coordinator/finish-round.ts';
 import { Ballots, type BallotsOptions } from '../../replication/coordinator/consensus/ballots.ts';
 import { ConsensusCoordinator } from '../../replication/coordinator/consensus/consensus.ts';
 import { tracedConsensus } from '../../replication/coordinator/traced.ts';
+import { ScanDuty } from '../../replication/gossip/scan-duty.ts';
 import { Hedging } from '../../replication/coordinator/hedging.ts';
 import { Minter } from '../../replication/coordinator/write/minter.ts';
 import { createTopology, type Topology } from '../../replication/placement/membership.ts';
@@ -306,6 +307,7 @@ function createCoordinatorDeps(
     minter: new Minter({ clock, hybridClock, deletions }),
     deletions,
     consensus: tracedConsensus(consensus, tracing),
+    duty: new ScanDuty(clock),
     hasProposerNumber: () => ballots.hasNumber,
     gatewayId,
     region: options.region,
@@ -330,7 +332,7 @@ function startHandoff(
   },
   deps: Deps,
 ): HintedHandoff {
-  const { clock, log, metrics, gatewayId } = deps;
+  const { clock, log, metrics, gatewayId, duty } = deps;
   const { cluster, directory, stats, settings } = options;
   const handoff = new HintedHandoff({
     clock,
@@ -338,6 +340,7 @@ function startHandoff(
     metrics,
     settings,
     stats,
+    duty,
     get replicas() {
       return cluster.replicas;
     },

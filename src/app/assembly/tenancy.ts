@@ -77,7 +77,7 @@ export function openTenancy(options: {
     directory: tenants,
     tokens: jwt && createTokenVerifier(jwt, clock, log),
   });
-  const sweeping = tenants.startSweeping();
+  const sweeping = tenants.startSweeping(deps.duty);
   const audit = new AuditLog({ entries, signer, clock, log });
   const recording = audit.start();
   return {

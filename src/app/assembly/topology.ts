@@ -44,6 +44,8 @@ export interface TopologyOptions {
   readonly gateway?: string;
   /** The replicas' gossip tables. Without them, the gateway assumes that it has no peers. */
   readonly gossipTables?: () => readonly GossipTable[];
+  /** See `IdleScheduler`. By default, the gateway is never idle. */
+  readonly staysActive?: (forMs: number) => boolean;
   /** Automatic range balancing. Off by default. */
   readonly ranges?: RangeSettings;
 }
@@ -137,7 +139,9 @@ function assembleAdministration(
   const { cluster, directory, manager, gossip, mover, gateway, owner, options } = components;
   const { share, ranges: settings = manualRanges } = options;
   const configuredReplicas = () => cluster.replicas.map(({ id }) => id);
-  const registry = new GatewayRegistry({ clock, log, gossip, gateway, configuredReplicas });
+  const { staysActive = () => true } = options;
+  const scans = { duty: deps.duty, gatewayId: owner, cluster, staysActive };
+  const registry = new GatewayRegistry({ clock, log, gossip, gateway, configuredReplicas, scans });
   const plans = new SystemRecords(deps, cluster, planRecords);
   const progress = new SystemRecords(deps, cluster, progressRecords);
   const legacyRecords = new SystemRecords(deps, cluster, legacyLoadRecords);

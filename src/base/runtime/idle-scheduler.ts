@@ -26,6 +26,7 @@ export class IdleScheduler {
   readonly #busyChecks: (() => boolean)[] = [];
   readonly #parked = new Set<() => void>();
   #lastRequestMs: number;
+  #activeUntilMs = -Infinity;
   #cancel: Cancel | undefined;
 
   constructor(clock: Clock, options: IdleOptions = defaultIdleOptions) {
@@ -43,7 +44,18 @@ export class IdleScheduler {
     if (this.#parked.size > 0) this.#wake();
   };
 
+  /** Returns false if the gateway has nothing to do. Otherwise its loops keep their intervals for `forMs`. */
+  readonly staysActive = (forMs: number): boolean => {
+    if (this.#isUnused) return false;
+    this.#activeUntilMs = this.clock.monotonicMs() + Math.min(forMs, this.#options.afterMs);
+    return true;
+  };
+
   get #isIdle(): boolean {
+    return this.#isUnused && this.clock.monotonicMs() >= this.#activeUntilMs;
+  }
+
+  get #isUnused(): boolean {
     const isQuiet = this.clock.monotonicMs() - this.#lastRequestMs >= this.#options.afterMs;
     return isQuiet && !this.#busyChecks.some((isBusy) => isBusy());
   }

@@ -5,6 +5,9 @@ import {
   type Gossip,
   type Report,
 } from '../../replication/gossip/gossip.ts';
+import { trustMs, type ScanDuty, type Standing } from '../../replication/gossip/scan-duty.ts';
+import { minLevelOf } from '../../replication/replica/gateway-level.ts';
+import type { Cluster } from '../metadata/cluster/cluster.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import { repeat, type Loop } from '../../base/runtime/loop.ts';
@@ -16,6 +19,13 @@ export interface GatewayRegistryDeps {
   /** This gateway's name, as shown to operators. */
   readonly gateway: string;
   readonly configuredReplicas: () => readonly string[];
+  /** Without it, no other gateway relies on this one's scans. */
+  readonly scans?: {
+    readonly duty: ScanDuty;
+    readonly gatewayId: string;
+    readonly cluster: Cluster;
+    readonly staysActive: (forMs: number) => boolean;
+  };
 }
 
 export interface RegisteredGateway {
@@ -31,16 +41,21 @@ const entrySchema = z.object({
   atMs: z.number(),
   /** Absent in versions that exchange range load through system records. */
   gossipsLoad: z.boolean().optional(),
+  /** The gateway's `Standing`, with the named replicas that it does not reach. Absent in versions that always scan. */
+  scans: z
+    .object({ lacks: z.array(z.string()), level: z.number(), isActive: z.boolean() })
+    .optional(),
 });
 type Entry = z.output<typeof entrySchema>;
 
 const topic = jsonTopic(entrySchema, { maxAgeMs: deadAfterMs, usesAllTables: true });
+const topicOnFewTables = jsonTopic(entrySchema, { maxAgeMs: deadAfterMs });
 const key = '$gateways';
 const publishEveryMs = 2_000;
 
 /**
  * Lists the live gateways and the replicas that each is configured with. Versions that predate topology changes do not
- * register.
+ * register. The same reports decide which gateway has the `ScanDuty`.
  */
 export class GatewayRegistry {
   readonly #deps: GatewayRegistryDeps;
@@ -50,8 +65,9 @@ export class GatewayRegistry {
   }
 
   start(): Loop {
-    const { clock, log } = this.#deps;
-    const publish = (): Promise<void> => this.#publish(this.#ownEntry());
+    const { clock, log, scans } = this.#deps;
+    const publish = (): Promise<void> => this.#exchange();
+    scans?.duty.awaitPeers();
     // Publish immediately, so that peers know this gateway before it can take a lease.
     void publish();
     return repeat({ clock, log, name: 'gateways', everyMs: publishEveryMs }, publish);
@@ -81,6 +97,29 @@ export class GatewayRegistry {
     return { gateway, named: [...configuredReplicas()], atMs: clock.nowMs(), gossipsLoad: true };
   }
 
+  async #exchange(): Promise<void> {
+    const { clock, gossip, scans } = this.#deps;
+    if (!scans) return this.#publish(this.#ownEntry());
+    const { cluster, duty, gatewayId, staysActive } = scans;
+    const { replicas, members, topology } = cluster;
+    const own = {
+      lacks: replicas.flatMap(({ id, state }) => (state === 'UP' && topology.epoch > 0 ? [] : id)),
+      level: Math.max(0, ...members.map(({ identityStore }) => minLevelOf(identityStore))),
+      isActive: staysActive(trustMs.active),
+    };
+    const entry = { ...this.#ownEntry(), scans: own };
+    const view = await gossip.exchange(topicOnFewTables, { publish: [[key, entry]], read: [key] });
+    const peers = (view?.reports ?? []).flatMap(({ gatewayId: id, value }) =>
+      value.scans
+        ? { ...standingOf(id, value, value.scans), ageMs: clock.nowMs() - value.atMs }
+        : [],
+    );
+    duty.update(standingOf(gatewayId, entry, own), peers);
+    // A listing reads all tables, but other gateways are certain to have only those of the members.
+    const isOnMembers = topology.epoch > 0 && members.length === replicas.length;
+    if (!view || !isOnMembers) await this.#publish(entry);
+  }
+
   async #publish(entry: Entry): Promise<void> {
     await this.#deps.gossip.exchange(topic, { publish: [[key, entry]] });
   }
@@ -89,6 +128,14 @@ export class GatewayRegistry {
     const view = await this.#deps.gossip.exchange(topic, { read: [key] });
     return (view?.reports ?? []).filter(({ value }) => value.named.length > 0);
   }
+}
+
+function standingOf(
+  gatewayId: string,
+  { named }: Entry,
+  { lacks, level, isActive }: NonNullable<Entry['scans']>,
+): Standing {
+  return { gatewayId, reaches: named.filter((id) => !lacks.includes(id)), level, isActive };
 }
 
 /** Returns a message for each gateway whose configuration lacks any of the replicas `ids`. */

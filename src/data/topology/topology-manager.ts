@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Cell } from '../../replication/causality/cell.ts';
+import { digestOf } from '../../replication/causality/cell-codec.ts';
 import { Cluster } from '../metadata/cluster/cluster.ts';
 import { keyspaceDefaults, type Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import { fenceOlderGateways, isFenced } from '../metadata/keyspaces/older-gateways.ts';
@@ -15,6 +16,7 @@ import type { CellRef } from '../../replication/replica/replica.ts';
 import { repeat, type Loop } from '../../base/runtime/loop.ts';
 import { noElections, type LeaderRecord } from './leaders/election.ts';
 import { decodeRecord } from './record-codec.ts';
+import { RecordPoll } from './record-poll.ts';
 import { fenceForMembers, RegionLabels } from './region-labels.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 
@@ -40,6 +42,8 @@ export class TopologyManager {
   readonly #cluster: Cluster;
   readonly #keyspace: Keyspace;
   #current: TopologyRecord | undefined;
+  /** The digest of the cell that the last quorum read found, and the epoch of its record. */
+  #lastRead: { readonly digest: bigint; readonly epoch: number } | undefined;
   #refreshing: Promise<TopologyRecord | undefined> | undefined;
 
   constructor(deps: Deps, cluster: Cluster) {
@@ -65,10 +69,28 @@ export class TopologyManager {
   start(): Loop {
     const { clock, log } = this.#deps;
     const labels = new RegionLabels({ clock, log, cluster: this.#cluster, manager: this });
-    return repeat({ clock, log, name: 'topology', everyMs: adoptedWithinMs / 2 }, () => {
+    const poll = new RecordPoll(this.#deps, this.#cluster);
+    let latest: Promise<void> = Promise.resolve();
+    return repeat({ clock, log, name: 'topology', everyMs: adoptedWithinMs / 2 }, async () => {
       labels.check();
-      return this.initialize();
+      // A poll runs during the interval, which makes up for the second round trip that a change takes.
+      const previous = latest;
+      latest = Promise.allSettled([previous]).then(() => this.#poll(poll));
+      latest.catch(() => undefined);
+      await previous;
     });
+  }
+
+  async #poll(poll: RecordPoll): Promise<void> {
+    const { epoch, move } = this.#cluster.topology;
+    const last = this.#lastRead;
+    const isKnown = !move && last?.epoch === epoch;
+    try {
+      if (!isKnown || !(await poll.confirms(this.#placeRecord(), last.digest)))
+        await this.initialize();
+    } finally {
+      poll.probeSilent(this.#placeRecord());
+    }
   }
 
   /**
@@ -186,15 +208,19 @@ export class TopologyManager {
   }
 
   async #readAmongMembers(epoch: number): Promise<TopologyRecord | undefined> {
-    const placed = this.#placeRecord();
-    const plan = systemPlan(this.#deps.clock, placed);
-    const stored =
-      epoch === 0
-        ? await this.#readAnyAfter(0)
-        : decodeRecord((await read(this.#deps, placed, plan)).cell);
+    const stored = epoch === 0 ? await this.#readAnyAfter(0) : await this.#readQuorum(epoch);
     // The members of an epoch can choose only the record of the next epoch.
     const isChosen = !stored || (epoch > 0 && stored.epoch <= epoch + 1);
     return isChosen ? stored : this.#confirmOrFallBack(stored);
+  }
+
+  async #readQuorum(epoch: number): Promise<TopologyRecord | undefined> {
+    this.#lastRead = undefined;
+    const placed = this.#placeRecord();
+    const { cell } = await read(this.#deps, placed, systemPlan(this.#deps.clock, placed));
+    const stored = decodeRecord(cell);
+    if (stored?.epoch === epoch) this.#lastRead = { digest: digestOf(cell), epoch };
+    return stored;
   }
 
   /** Returns any record later than `epoch`, even from a single replica. The caller then queries its members. */

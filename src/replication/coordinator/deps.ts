@@ -1,3 +1,4 @@
+import type { ScanDuty } from '../gossip/scan-duty.ts';
 import type { HintWriter } from '../repair/hints/hint-writer.ts';
 import type { ReadRepair } from '../repair/read-repair.ts';
 import type { DeletionMarker } from '../repair/retirement/deletion-marker.ts';
@@ -29,6 +30,7 @@ export interface Deps {
   readonly hasProposerNumber: () => boolean;
   /** Identifies this gateway in LWW stamps. It changes on every start. */
   readonly gatewayId: string;
+  readonly duty: ScanDuty;
   /** This gateway's region. */
   readonly region?: string | undefined;
   /** How long one replica may take to mint a dot before another is tried. */

@@ -59,7 +59,7 @@ const stoppedMarker = 'stopped';
  * the data path never waits for gossip.
  *
  * Every exchange also publishes a heartbeat. Earlier versions wait only 3.5 s for one, so a gateway must exchange more
- * often than that; `DemandExchange` does so every second.
+ * often than that; `GatewayRegistry` does so every two seconds.
  */
 export class Gossip {
   readonly #deps: GossipDeps;

@@ -14,11 +14,37 @@ export interface DigestSource {
   ): Promise<ReadonlyMap<number, BucketDigest>>;
   /** Returns one page of keys and their digests, ordered by token and key. */
   keyDigests(request: KeyRequest, options: CallOptions): Promise<KeyDigestPage>;
+  /** Returns one page of the keyspaces that have rows, ordered by tenant and storage name. A short page is the last. */
+  summarizeKeyspaces(
+    request: SummaryRequest,
+    options: CallOptions,
+  ): Promise<readonly KeyspaceSummary[]>;
   /**
    * Backfills the token of up to `limit` rows written by an earlier version, and returns how many. Until it returns 0,
    * digests may omit rows.
    */
   fillTokens(limit: number, options: CallOptions): Promise<number>;
+}
+
+export interface SummaryRequest {
+  /** The last keyspace of the previous page. */
+  readonly after?: Pick<KeyspaceSummary, 'tenant' | 'storageName'> | undefined;
+  readonly limit: number;
+  /** The most rows to summarize in one keyspace, including absent ones. */
+  readonly maxRows: number;
+}
+
+export interface KeyspaceSummary {
+  readonly tenant: string;
+  readonly storageName: string;
+  /**
+   * Covers every key and its digest, and is '' if there are none. Undefined if the keyspace has over `maxRows` rows, or
+   * one without a token. The other fields must then be ignored.
+   */
+  readonly digest: string | undefined;
+  readonly rows: number;
+  /** The earliest time, in Unix ms, from which a cell holds only deleted or expired versions. */
+  readonly deadSinceMs: number | undefined;
 }
 
 /** Selects the rows that satisfy all of the given conditions. */

@@ -28,6 +28,8 @@ interface Sync {
 }
 
 const everyMs = 1_000;
+/** A gateway without active tenants only counts its peers, and skips the passes within this time. */
+const quietMs = 2_500;
 /** Unchanged demand is republished at this interval, before its report expires. */
 const republishMs = 10_000;
 /** An idle tenant is no longer reported after this long. */
@@ -47,6 +49,7 @@ export class DemandExchange {
   readonly #syncs = new Map<Account, Sync>();
   #sequence = 0;
   #tickedMs: number;
+  #exchangedMs = -Infinity;
 
   constructor(deps: DemandExchangeDeps) {
     this.#deps = deps;
@@ -68,6 +71,8 @@ export class DemandExchange {
       (account) => !account.isIdle(nowMs) || nowMs - account.lastUsedMs < idleMs,
     );
     for (const account of active) account.tick(seconds, nowMs);
+    if (active.length === 0 && nowMs < this.#exchangedMs + quietMs) return;
+    this.#exchangedMs = nowMs;
     const accounts = active.slice(0, maxReportedTenants);
     const view = await gossip.exchange(demandTopic, {
       publish: this.#dueReports(accounts),

@@ -145,11 +145,11 @@ export class TenantAdministration {
   }
 
   /** Periodically resumes interrupted drops. */
-  startSweeping(): Loop {
+  startSweeping(duty: { readonly isOnDuty: boolean }): Loop {
     const { clock, log } = this.#deps;
-    return repeat({ clock, log, name: 'dropped tenants', everyMs: sweepEveryMs }, () =>
-      this.sweep(),
-    );
+    return repeat({ clock, log, name: 'dropped tenants', everyMs: sweepEveryMs }, async () => {
+      if (duty.isOnDuty) await this.sweep();
+    });
   }
 
   async sweep(): Promise<void> {

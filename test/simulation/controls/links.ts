@@ -139,6 +139,8 @@ export class PassingLink implements Replica {
   fillTokens(limit: number, options: CallOptions): Promise<number> {
     return this.inner.fillTokens(limit, options);
   }
+  summarizeKeyspaces: Replica['summarizeKeyspaces'] = (request, options) =>
+    this.inner.summarizeKeyspaces(request, options);
   listTombstones(request: TombstoneRequest, options: CallOptions): Promise<readonly Tombstone[]> {
     return this.inner.listTombstones(request, options);
   }

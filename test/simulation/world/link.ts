@@ -243,6 +243,10 @@ export class Link implements Replica {
   fillTokens(limit: number, { deadlineMs }: CallOptions): Promise<number> {
     return this.#plain('fillTokens', deadlineMs, (to, options) => to.fillTokens(limit, options));
   }
+  summarizeKeyspaces: Replica['summarizeKeyspaces'] = (request, { deadlineMs }) =>
+    this.#plain('summarizeKeyspaces', deadlineMs, (to, options) =>
+      to.summarizeKeyspaces(request, options),
+    );
   listTombstones(
     request: TombstoneRequest,
     { deadlineMs }: CallOptions,

@@ -20,6 +20,8 @@ import type {
   KeyRequest,
   RepairClaim,
   RepairProgress,
+  KeyspaceSummary,
+  SummaryRequest,
 } from '../../../src/replication/replica/digest-source.ts';
 import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import type { RowSample, SampleRequest } from '../../../src/replication/replica/size-sampler.ts';
@@ -75,6 +77,27 @@ export function sampleRows(
       rows: listsKeys ? rows : [],
     };
   });
+}
+
+/** Implements `DigestSource.summarizeKeyspaces`. */
+export function summarizeRows(
+  rows: Iterable<MemoryRow>,
+  { after, limit, maxRows }: SummaryRequest,
+): readonly KeyspaceSummary[] {
+  const nameOf = ({ tenant, storageName }: Omit<CellRef, 'key'>) => `${tenant}\0${storageName}`;
+  return [...Map.groupBy(rows, ({ ref }) => nameOf(ref))]
+    .filter(([name]) => !after || compareKeys(name, nameOf(after)) > 0)
+    .sort(([a], [b]) => compareKeys(a, b))
+    .slice(0, limit)
+    .map(([, held]) => {
+      const { tenant, storageName } = held[0]!.ref;
+      const present = held.filter(({ cell }) => cell.context.size > 0);
+      const digests = present.map(({ ref, cell }) => `${ref.key}\0${digestOf(cell)}`).sort();
+      const ends = present.flatMap(({ cell }) => deletedAtMs(cell) ?? []);
+      const deadSinceMs = ends.length > 0 ? Math.min(...ends) : undefined;
+      const digest = held.length > maxRows ? undefined : digests.join('\0');
+      return { tenant, storageName, digest, rows: present.length, deadSinceMs };
+    });
 }
 
 /** Implements `TombstoneStore.listTombstones`. */

@@ -35,6 +35,7 @@ import {
   listKeyDigests,
   MemoryRepairLeases,
   purgeRow,
+  summarizeRows,
   sampleRows,
 } from './memory-digests.ts';
 import { MemoryIdentity } from './memory-identity.ts';
@@ -298,6 +299,10 @@ export class MemoryReplica implements Replica {
   async fillTokens(): Promise<number> {
     return 0;
   }
+  async summarizeKeyspaces(...[request]: Parameters<Replica['summarizeKeyspaces']>) {
+    return summarizeRows(this.#rows.values(), request);
+  }
+
   async listTombstones(request: TombstoneRequest): Promise<readonly Tombstone[]> {
     return findTombstones(this.#rows.values(), request);
   }

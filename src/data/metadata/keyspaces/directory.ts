@@ -130,6 +130,9 @@ export class Directory {
 
   readonly openMirror = (maxCutOffMs: number) => this.#records.openMirror(maxCutOffMs);
 
+  /** Returns a value that changes whenever a keyspace does, without listing them. Throws QUORUM_UNAVAILABLE. */
+  readonly fingerprint = () => this.#records.fingerprint();
+
   /** True once this gateway has looked up a keyspace that has, or has had, an index. */
   get hasSeenCatalog(): boolean {
     return this.#hasSeenCatalog;

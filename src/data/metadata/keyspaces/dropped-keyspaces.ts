@@ -2,6 +2,7 @@ import type { Clock } from '../../../base/runtime/clock.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { Log } from '../../../base/runtime/log.ts';
 import { repeat, type Loop } from '../../../base/runtime/loop.ts';
+import type { ScanDuty } from '../../../replication/gossip/scan-duty.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { keyspaceOf, type DroppedGeneration, type KeyspaceRecord } from './keyspace-record.ts';
 import type { Records } from '../system/system-records.ts';
@@ -9,6 +10,7 @@ import type { Records } from '../system/system-records.ts';
 export interface DroppedKeyspacesDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly duty: Pick<ScanDuty, 'isOnDuty'>;
   readonly cluster: Cluster;
   readonly records: Records<KeyspaceRecord>;
 }
@@ -46,9 +48,11 @@ export class DroppedKeyspaces {
 
   /** Starts periodic sweeps. Deletion is idempotent, so several gateways may sweep concurrently. */
   start(): Loop {
-    const { clock, log } = this.#deps;
+    const { clock, log, duty } = this.#deps;
     const options = { clock, log, name: 'dropped keyspaces', everyMs: sweepEveryMs };
-    return repeat(options, () => this.sweep());
+    return repeat(options, async () => {
+      if (duty.isOnDuty) await this.sweep();
+    });
   }
 
   /** Sweeps every leftover that is due. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT if the directory cannot be read. */

@@ -108,10 +108,15 @@ export class SystemRecords<R extends object> implements Records<R> {
           const rows = await this.#list('', { limit, accepts: this.#kind.isVisible });
           return rows.map(({ key, record }) => [key, record] as const);
         },
-        fingerprint: (onQuorum) =>
-          fingerprintKeyspace({ clock, cluster: this.#cluster }, this.#keyspace, onQuorum),
+        fingerprint: (onQuorum) => this.fingerprint(onQuorum),
       },
     }));
+  }
+
+  /** Returns a value that changes whenever a record does; see `fingerprintKeyspace`. */
+  fingerprint(onQuorum = (): void => undefined): Promise<string> {
+    const { clock } = this.#deps;
+    return fingerprintKeyspace({ clock, cluster: this.#cluster }, this.#keyspace, onQuorum);
   }
 
   find(key: string, deadlineMs?: number): Promise<R | undefined> {

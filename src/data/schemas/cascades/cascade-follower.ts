@@ -29,9 +29,14 @@ interface Term {
   links: Map<string, readonly Link[]>;
   /** The monotonic time at which to store `positions`. */
   saveAtMs: number;
+  /** The monotonic times of the last read of the logs, and of the last one that found a change. */
+  readMs: number;
+  changedMs: number;
 }
 
 const pollMs = 250;
+/** Logs that have shown no change for `afterMs` are read at most once in `gapMs`. */
+const quiet = { afterMs: 10_000, gapMs: 900 };
 /** Longer than the interval of an idle gateway's loops. */
 const leaseMs = 5_000;
 const renewMs = 1_500;
@@ -127,12 +132,17 @@ export class CascadeFollower {
     const positions = await this.#deps.records.readPositions();
     const links = await this.#loadAllLinks();
     this.#deps.onWork();
-    return { positions, links, saveAtMs: -Infinity };
+    const changedMs = this.#deps.coordinator.clock.monotonicMs();
+    return { positions, links, saveAtMs: -Infinity, readMs: -Infinity, changedMs };
   }
 
   /** Processes one page of each log. Returns true if a log has more. */
   async #follow(term: Term): Promise<boolean> {
     const { records, coordinator, onWork } = this.#deps;
+    const startMs = coordinator.clock.monotonicMs();
+    if (startMs > term.changedMs + quiet.afterMs && startMs < term.readMs + quiet.gapMs)
+      return false;
+    term.readMs = startMs;
     const keyspaces = new Set(
       [...term.links.values()].flat().flatMap(({ child, parent }) => [child, parent]),
     );
@@ -159,6 +169,7 @@ export class CascadeFollower {
     const nowMs = coordinator.clock.monotonicMs();
     if (batch.hasGap || batch.changes.length > 0)
       term.saveAtMs = Math.min(term.saveAtMs, nowMs + saveMs.busy);
+    if (batch.hasMore || batch.changes.length > 0) term.changedMs = nowMs;
     if (nowMs >= term.saveAtMs) {
       await records.savePositions(term.positions);
       term.saveAtMs = nowMs + saveMs.idle;

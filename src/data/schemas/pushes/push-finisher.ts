@@ -12,13 +12,15 @@ import type { UnfinishedPush } from './unfinished-pushes.ts';
 
 type PushJob = UnfinishedPush & Job;
 
-/** Resumes the pushes that no gateway is working on. Every gateway runs one, and the push lease picks among them. */
+/** Resumes the pushes that no gateway is working on. The gateway on duty looks for them, and the push lease guards the work. */
 export class PushFinisher implements JobKind<PushJob> {
   readonly name = 'SCHEMA_PUSH';
   readonly everyMs = 2_000;
   readonly maxRunning = 8;
   readonly #deps: ResumeDeps;
   readonly #preparer: RecordPreparer;
+  /** A gateway that goes off duty finishes its pushes, because another would repeat their waits. */
+  #hasJobs = false;
 
   constructor(deps: ResumeDeps & PreparerDeps) {
     this.#deps = deps;
@@ -26,13 +28,19 @@ export class PushFinisher implements JobKind<PushJob> {
   }
 
   isInUse(): boolean {
+    return this.#mayHavePushes && (this.#hasJobs || this.#deps.coordinator.duty.isOnDuty);
+  }
+
+  get #mayHavePushes(): boolean {
     const { cluster } = this.#deps;
     return cluster.topology.epoch > 0 && isFenced(cluster, 'models');
   }
 
   /** A tenant has at most one unfinished push. */
   async list(): Promise<readonly PushJob[]> {
-    return (await this.#deps.schemas.unfinished.list()).map((push) => ({ ...push, id: 'push' }));
+    const pushes = await this.#deps.schemas.unfinished.list();
+    this.#hasJobs = pushes.length > 0;
+    return pushes.map((push) => ({ ...push, id: 'push' }));
   }
 
   async advance(push: PushJob): Promise<JobOutcome> {
@@ -74,7 +82,7 @@ export class PushFinisher implements JobKind<PushJob> {
   /** Describes the unfinished pushes for the health verdict. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
   async conditions(): Promise<readonly PushCondition[]> {
     const { schemas, coordinator } = this.#deps;
-    const conditions = (this.isInUse() ? await this.list() : []).map(
+    const conditions = (this.#mayHavePushes ? await schemas.unfinished.list() : []).map(
       async ({ tenant, version, progress }): Promise<PushCondition[]> => {
         if (progress.isWaiting) {
           const obstacle = progress.preparation?.obstacle;

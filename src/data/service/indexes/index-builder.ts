@@ -10,6 +10,7 @@ import type { JobRunner } from '../jobs/job-runner.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { ClaimBuilder } from '../unique/claim-builder.ts';
 import type { ClaimCleaner } from '../unique/claim-cleaner.ts';
+import { CatalogChecks, maxConcurrentChecks } from './catalog-checks.ts';
 import { readBuildStatus } from './index-status.ts';
 import { KeyspaceBuild, type KeyspaceBuildDeps } from './keyspace-build.ts';
 
@@ -45,7 +46,6 @@ interface IndexJob extends Job {
 const sweepJob: IndexJob = { id: 'sweep', tenant: '$system' };
 /** Requests can wake the build of a keyspace at most this often. */
 const wakeEveryMs = 1_000;
-const maxConcurrentChecks = 4;
 /** A joining replica is normally empty, so its backfill is one page. */
 const joinWaitMs = 5_000;
 const reportTimeoutMs = 2_000;
@@ -54,7 +54,7 @@ const reportTimeoutMs = 2_000;
  * Keeps the replicas' indexes in line with the directory. Every gateway runs a builder.
  *
  * A build starts when this gateway changes a catalog, or when a request finds a replica without an index. A sweep
- * catches the rest: it runs periodically, and whenever a replica comes back, joins or is replaced.
+ * catches the rest: the gateway on duty runs it periodically, and whenever a replica comes back, joins or is replaced.
  */
 export class IndexBuilder {
   readonly #deps: IndexBuilderDeps & KeyspaceBuildDeps;
@@ -63,6 +63,7 @@ export class IndexBuilder {
   readonly #wokenAtMs = new LRUCache<string, number>({ maxSize: 10_000, sizeCalculation: () => 1 });
   /** Without this, a build of any length would join the trace of the request that started it. */
   readonly #runOutsideRequest = AsyncLocalStorage.snapshot();
+  readonly #checks: CatalogChecks;
   #loop: Loop | undefined;
   /** The incarnation of each member that was reachable at the last tick, by ID. */
   #reachable = new Map<string, string | undefined>();
@@ -75,6 +76,7 @@ export class IndexBuilder {
       return this.#resume(keyspace);
     };
     this.#deps = { ...deps, failures: new FailureLog(deps.coordinator), onBuildFailed };
+    this.#checks = new CatalogChecks({ ...deps, clock: deps.coordinator.clock });
   }
 
   /** False in a cluster that has never had an index. The builder then makes no calls. */
@@ -137,9 +139,8 @@ export class IndexBuilder {
   };
 
   /** Checks every indexed keyspace on every member, and starts the builds that are needed. */
-  async sweep(): Promise<void> {
-    const keyspaces = await this.#deps.directory.all();
-    await forEachLimited(keyspaces, maxConcurrentChecks, (keyspace) => this.#resume(keyspace));
+  sweep(): Promise<void> {
+    return this.#checks.forEachUnbuilt((keyspace) => this.#resume(keyspace));
   }
 
   /** Installs the catalogs on the replicas that a move is adding. Throws unless they can serve every ready index. */
@@ -177,7 +178,8 @@ export class IndexBuilder {
     if (reachable.some(({ id, incarnation }) => !before.has(id) || before.get(id) !== incarnation))
       this.#lastSweepMs = -Infinity;
     const elapsedMs = coordinator.clock.monotonicMs() - this.#lastSweepMs;
-    return settings.sweepEveryMs > 0 && elapsedMs >= settings.sweepEveryMs;
+    const isDue = settings.sweepEveryMs > 0 && elapsedMs >= settings.sweepEveryMs;
+    return isDue && coordinator.duty.isOnDuty;
   }
 
   /** Only restarts the work that has failed or yielded. The pages run in the `PageScheduler`, at each replica's rate. */

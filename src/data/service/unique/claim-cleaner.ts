@@ -31,8 +31,8 @@ const maxConcurrentDeletions = 8;
  * Deletes the claims of indexes that were dropped or have failed, and of dropped keyspaces. Index IDs and storage names
  * are never reused, so such claims block nothing in the meantime.
  *
- * A sweep reads one claim of each index. It runs after a drop, and periodically for the claims that other gateways
- * wrote before they heard of it.
+ * A sweep reads at least one claim of each index, and skips the rest of an index that fills a page. It runs after a
+ * drop, and periodically on the gateway on duty, for the claims that other gateways wrote before they heard of it.
  */
 export class ClaimCleaner {
   readonly #deps: ClaimCleanerDeps;
@@ -48,10 +48,10 @@ export class ClaimCleaner {
 
   start(): void {
     const { coordinator, cluster } = this.#deps;
-    const { clock, log } = coordinator;
+    const { clock, log, duty } = coordinator;
     this.#loop = repeat({ clock, log, name: 'claim cleanup', everyMs: sweepEveryMs }, async () => {
       const levels = cluster.members.map(({ identityStore }) => minLevelOf(identityStore));
-      if (Math.max(...levels) >= featureLevels.transactions) this.wake();
+      if (duty.isOnDuty && Math.max(...levels) >= featureLevels.transactions) this.wake();
     });
   }
 
@@ -76,17 +76,29 @@ export class ClaimCleaner {
 
   /** Rejects if a quorum is unavailable. */
   async sweep(): Promise<void> {
+    let enforced: ReadonlySet<string> | undefined;
     for (let from: string | undefined = ''; from !== undefined && !this.#isStopped;) {
-      const page = await this.#readPage({ from }, 1);
-      const [row] = page.rows;
-      if (!row) from = nextKey(page);
-      else {
-        const scope = scopeOf(row.key);
-        const bounds = prefixBounds(claimPrefix(scope));
-        if (!(await this.#isInUse(scope))) await this.#deleteAll(bounds);
-        from = bounds.to;
+      const page = await this.#readPage({ from }, pageRows);
+      from = nextKey(page);
+      for (const prefix of new Set(page.rows.map(({ key }) => claimPrefix(scopeOf(key))))) {
+        const bounds = prefixBounds(prefix);
+        enforced ??= await this.#listEnforced();
+        if (!enforced.has(prefix) && !(await this.#isInUse(scopeOf(prefix))))
+          await this.#deleteAll(bounds);
+        if (from?.startsWith(prefix)) from = bounds.to;
       }
     }
+  }
+
+  /** Returns the claim prefix of every enforced index. */
+  async #listEnforced(): Promise<ReadonlySet<string>> {
+    const prefixes = (await this.#deps.directory.all()).flatMap(
+      ({ tenant, storageName, indexes = [] }) =>
+        indexes
+          .filter(isEnforced)
+          .map(({ id }) => claimPrefix({ tenant, storageName, indexId: id })),
+    );
+    return new Set(prefixes);
   }
 
   /** Only a quorum read that starts after a claim was seen can show that its index is gone. */

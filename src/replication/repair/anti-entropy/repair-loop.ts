@@ -1,16 +1,22 @@
-import { Lease } from '../../replica/lease.ts';
+import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
+import { jobLease, Lease } from '../../replica/lease.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { Log } from '../../../base/runtime/log.ts';
+import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { Random } from '../../../base/runtime/random.ts';
+import { inSlice } from '../../../base/runtime/time-slices.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import { stepCount, type RepairKeyspace } from './repair-keyspace.ts';
+import { agreedSummary, takeSurvey, type Survey } from './survey.ts';
 import type { TombstoneReaper } from './tombstone-reaper.ts';
 
 export interface RepairLoopDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
+  readonly metrics: Metrics;
+  readonly members: () => readonly GuardedReplica[];
   readonly antiEntropy: AntiEntropy;
   readonly reaper: TombstoneReaper;
   readonly keyspaces: () => Promise<readonly RepairKeyspace[]>;
@@ -25,10 +31,14 @@ const maxLeaseMs = 120_000;
 const minLeaseMs = 2_000;
 /** Fraction of time that a pass spends working. */
 const dutyCycle = 0.2;
+const maxPauseMs = 2_000;
 
 /**
- * Runs anti-entropy in the background. A lease assigns each keyspace to one gateway, and another gateway resumes an
- * interrupted pass. Old tombstones are purged after a complete pass without errors.
+ * Runs anti-entropy in the background. In each interval, one gateway starts a round: a survey, and a pass over every
+ * keyspace that the survey does not settle. Old tombstones are purged after a complete pass without errors.
+ *
+ * Rounds that outlast the interval overlap, on different gateways. A lease then assigns each keyspace to one of them,
+ * and lets a later round resume an interrupted pass.
  */
 export class RepairLoop {
   readonly #deps: RepairLoopDeps;
@@ -53,15 +63,42 @@ export class RepairLoop {
 
   /** Repairs every keyspace that is due and not leased by another gateway. */
   async round(): Promise<void> {
-    const { keyspaces, random, log } = this.#deps;
-    // Shuffle, so that gateways that start together pick different keyspaces.
+    const { clock, keyspaces, members, random, log } = this.#deps;
+    // Shuffle, so that overlapping rounds pick different keyspaces.
     const ranked = (await keyspaces()).map((keyspace) => ({ keyspace, rank: random.next() }));
+    const voters = members().filter(({ votes }) => votes);
+    const survey = await takeSurvey(clock, voters, async (workedMs) => {
+      await clock.sleep(Math.min(maxPauseMs, workedMs * (1 / dutyCycle - 1)));
+      return !this.#stopped;
+    });
     for (const { keyspace } of ranked.sort((a, b) => a.rank - b.rank)) {
       if (this.#stopped) return;
-      await this.#repairIfDue(keyspace).catch((error: unknown) =>
+      await this.#repairIfDue(keyspace, survey).catch((error: unknown) =>
         log.warn({ error, keyspace: keyspace.name }, 'anti-entropy pass failed'),
       );
     }
+  }
+
+  #isSettled(survey: Survey, keyspace: RepairKeyspace): boolean {
+    const { reaper, metrics } = this.#deps;
+    // A summary does not show versions that are still to be marked.
+    const agreed = keyspace.markChosen ? undefined : agreedSummary(survey, keyspace);
+    if (!agreed || (agreed.deadSinceMs ?? Infinity) <= reaper.purgesUpToMs(keyspace)) return false;
+    metrics.antiEntropyKeys.inc({ kind: 'compared' }, agreed.rows);
+    return true;
+  }
+
+  async #roundIfDue(): Promise<void> {
+    const { clock, random, everyMs, members } = this.#deps;
+    // The lease has a new owner each time, so it is granted once per interval. A changed interval has its own.
+    const terms = { owner: random.hex(8), leaseMs: everyMs };
+    const lease = jobLease(`repair-round/${everyMs}`, { ...terms, clock, replicas: members });
+    if (!(await lease.tryAcquire())) return;
+    await this.round().catch(async (error: unknown) => {
+      // Another gateway may be able to list the keyspaces.
+      await lease.release();
+      throw error;
+    });
   }
 
   #schedule(): void {
@@ -69,21 +106,23 @@ export class RepairLoop {
     const { clock, random, everyMs, log } = this.#deps;
     // Jitter keeps gateways from running in lockstep.
     this.#cancel = clock.after((everyMs / 2) * (0.5 + random.next()), () => {
-      this.#round = this.round()
+      this.#round = this.#roundIfDue()
         .catch((error: unknown) => log.warn({ error }, 'anti-entropy failed to list keyspaces'))
         .finally(() => this.#schedule());
     });
   }
 
-  async #repairIfDue(keyspace: RepairKeyspace): Promise<void> {
+  async #repairIfDue(keyspace: RepairKeyspace, survey: Survey): Promise<void> {
     const { clock, owner, everyMs, antiEntropy, reaper } = this.#deps;
+    if (await inSlice(clock, () => this.#isSettled(survey, keyspace))) return;
     const steps = stepCount(keyspace);
     const leaseMs = Math.min(maxLeaseMs, Math.max(minLeaseMs, everyMs));
     const row = { tenant: keyspace.tenant, storageName: keyspace.storageName };
+    // The previous round's pass ended less than a whole interval ago.
+    const due = { partitions: steps, everyMs: everyMs / 2 };
     const lease = new Lease(
       { clock, owner, leaseMs, replicas: () => keyspace.primariesOf(0) },
-      (replica, terms, options) =>
-        replica.claimRepair({ ...row, ...terms, partitions: steps, everyMs }, options),
+      (replica, terms, options) => replica.claimRepair({ ...row, ...terms, ...due }, options),
     );
     const grant = await lease.tryAcquire();
     if (!grant) return;

@@ -73,12 +73,17 @@ export class TombstoneReaper {
     return result;
   }
 
+  /** Returns the time, in Unix ms, by which a cell must have died to be purged now. */
+  purgesUpToMs({ extraGraceMs = 0 }: RepairKeyspace): number {
+    return this.#deps.clock.nowMs() - this.#deps.graceMs - extraGraceMs;
+  }
+
   async *#listTombstones(
-    { tenant, storageName, extraGraceMs = 0 }: RepairKeyspace,
+    keyspace: RepairKeyspace,
     replica: Replica,
   ): AsyncGenerator<readonly Tombstone[]> {
-    const beforeMs = this.#deps.clock.nowMs() - this.#deps.graceMs - extraGraceMs;
-    const request = { tenant, storageName, beforeMs, limit: pageKeys };
+    const { tenant, storageName } = keyspace;
+    const request = { tenant, storageName, beforeMs: this.purgesUpToMs(keyspace), limit: pageKeys };
     for (let after: Tombstone | undefined; ;) {
       const page = await replica.listTombstones({ ...request, after }, this.#callOptions());
       if (page.length > 0) yield page;
@@ -117,10 +122,10 @@ export class TombstoneReaper {
     }
   }
 
-  #canPurge({ extraGraceMs = 0 }: RepairKeyspace, cell: Cell): boolean {
+  #canPurge(keyspace: RepairKeyspace, cell: Cell): boolean {
     const nowMs = this.#deps.clock.nowMs();
     const atMs = deletedAtMs(cell);
-    if (atMs === undefined || atMs > nowMs - this.#deps.graceMs - extraGraceMs) return false;
+    if (atMs === undefined || atMs > this.purgesUpToMs(keyspace)) return false;
     const outcomes = [...(cell.outcomes?.values() ?? [])];
     // A fenced write can arrive at any time, so its key is never purged.
     return outcomes.every(

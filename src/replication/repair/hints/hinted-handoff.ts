@@ -1,3 +1,4 @@
+import type { ScanDuty } from '../../gossip/scan-duty.ts';
 import type { CellRef } from '../../replica/cell-ref.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { keysAtOnce } from '../../../base/runtime/heap.ts';
@@ -16,6 +17,7 @@ export interface HandoffDeps {
   readonly metrics: Metrics;
   readonly settings: HintSettings;
   readonly stats: HintStats;
+  readonly duty: Pick<ScanDuty, 'isOnDuty'>;
   readonly replicas: readonly HandoffReplica[];
   /** Reports whether the replica holds data in the current topology. */
   readonly holdsData: (replica: string) => boolean;
@@ -28,13 +30,15 @@ export interface HandoffDeps {
 const tickMs = 200;
 const callTimeoutMs = 2_000;
 const maxBatchSize = keysAtOnce(100);
+/** While all replicas are up and no hint is known, polls are this many times further apart. */
+const quietPolls = { onDuty: 3, offDuty: 30 };
 const expireIntervalMs = 30_000;
 const maxExpiredPerCall = 1_000;
 
 /**
  * Delivers stored hints to replicas that have recovered.
  *
- * Every gateway runs this. They share the work by claiming hints, which other gateways skip until the claim expires.
+ * Every gateway that knows of hints runs this. They share the work by claiming hints, which other gateways skip until the claim expires.
  * Each gateway is limited to `replayPerSecond`, so the backlog does not overload a recovering replica.
  */
 export class HintedHandoff {
@@ -43,7 +47,7 @@ export class HintedHandoff {
   #up = new Set<string>();
   #loop: Loop | undefined;
   #stopped = false;
-  #nextPollMs = 0;
+  #polledMs = -Infinity;
   #nextExpiryMs = 0;
   /** Earliest start of the next batch under the rate limit. */
   #nextBatchMs = 0;
@@ -73,13 +77,15 @@ export class HintedHandoff {
   }
 
   async #tick(): Promise<void> {
-    const { clock, replicas, settings } = this.#deps;
+    const { clock, replicas, settings, duty } = this.#deps;
     const up = new Set(replicas.filter(acceptsHints).map(({ id }) => id));
     const hasRecovered = [...up].some((id) => !this.#up.has(id));
     this.#up = up;
     const nowMs = clock.monotonicMs();
-    if (!hasRecovered && nowMs < this.#nextPollMs) return;
-    this.#nextPollMs = nowMs + settings.pollIntervalMs;
+    const isQuiet = up.size === replicas.length && !this.hasWork;
+    const intervals = isQuiet ? quietPolls[duty.isOnDuty ? 'onDuty' : 'offDuty'] : 1;
+    if (!hasRecovered && nowMs < this.#polledMs + intervals * settings.pollIntervalMs) return;
+    this.#polledMs = nowMs;
     await this.poll();
   }
 
@@ -164,7 +170,7 @@ export class HintedHandoff {
   async #expire(holders: readonly HandoffReplica[]): Promise<void> {
     const { clock, metrics } = this.#deps;
     const nowMs = clock.monotonicMs();
-    if (nowMs < this.#nextExpiryMs) return;
+    if (nowMs < this.#nextExpiryMs || !this.hasWork) return;
     this.#nextExpiryMs = nowMs + expireIntervalMs;
     const options = { deadlineMs: nowMs + callTimeoutMs };
     const expired = await Promise.all(

@@ -32,6 +32,8 @@ interface Examination {
 const observationsTimeoutMs = 500;
 const heartbeatTimeoutMs = 1_000;
 const maxAttempts = 5;
+/** With three, a zone of three or more replicas stores each observation twice outside its own replica. */
+const healthyHoldersPerZone = 3;
 
 /**
  * Tracks the identity of each replica. It examines each database before use, assigns a new incarnation to one that may
@@ -46,7 +48,7 @@ export class Incarnations {
   readonly #running = new Map<string, Promise<ReplicaIdentity>>();
   /** The latest observation of each replica by any gateway. */
   readonly #observations = new Map<string, Observation>();
-  /** Observations still to be stored, by destination replica. */
+  /** Observations still to be stored, by destination replica. The one that has waited longest is first. */
   readonly #unsent = new Map<string, Map<string, Observation>>();
   #cluster: string | undefined;
   #bootstrapping: Promise<string> | undefined;
@@ -62,7 +64,7 @@ export class Incarnations {
   }
 
   /**
-   * Stores new observations in the other replicas. Also detects replicas that another gateway has readmitted or that
+   * Stores new observations in a few other replicas, which take turns. Also detects replicas that another gateway has readmitted or that
    * accept writes again.
    */
   async heartbeat(): Promise<void> {
@@ -79,7 +81,7 @@ export class Incarnations {
     for (const observation of newObservations)
       for (const { id } of replicas)
         if (id !== observation.replica) this.#queueObservation(id, observation);
-    await mapFulfilled(live, async ({ id, identityStore }) => {
+    await mapFulfilled(this.#nextHolders(live), async ({ id, identityStore }) => {
       const unsent = this.#unsent.get(id);
       if (!unsent) return;
       this.#unsent.delete(id);
@@ -97,6 +99,20 @@ export class Incarnations {
       await mapFulfilled(unmarked, async ({ identityStore }) => {
         await identityStore.excludeLegacyGateways?.(level, deadlineIn(clock, heartbeatTimeoutMs));
       });
+  }
+
+  /**
+   * Selects the replicas that get their unsent observations now. Each zone has some, so that neither its loss nor its
+   * isolation hides the latest ones. A replica that may fail to store them takes no other's turn.
+   */
+  #nextHolders(live: readonly GuardedReplica[]): readonly GuardedReplica[] {
+    const waiting = [...this.#unsent.keys()].flatMap(
+      (id) => live.find((one) => one.id === id) ?? [],
+    );
+    const healthy = waiting.filter(({ state, acceptsWrites }) => state === 'UP' && acceptsWrites);
+    const zones = Map.groupBy(healthy, ({ region, zone }) => JSON.stringify([region, zone]));
+    const later = [...zones.values()].flatMap((zone) => zone.slice(healthyHoldersPerZone));
+    return waiting.filter((replica) => !later.includes(replica));
   }
 
   /** Records an identity change that this gateway made. */

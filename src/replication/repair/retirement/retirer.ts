@@ -8,6 +8,7 @@ import type { Log } from '../../../base/runtime/log.ts';
 import { repeat, type Loop } from '../../../base/runtime/loop.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { Random } from '../../../base/runtime/random.ts';
+import type { ScanDuty } from '../../gossip/scan-duty.ts';
 import { refIn, type RepairKeyspace } from '../anti-entropy/repair-keyspace.ts';
 import type { DivergentKey, ReadRepair } from '../read-repair.ts';
 import { lwwDelayMs } from './deletion-marker.ts';
@@ -28,6 +29,7 @@ export interface RetirerDeps {
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
+  readonly duty: Pick<ScanDuty, 'isOnDuty'>;
   readonly repair: Pick<ReadRepair, 'scheduleMany'>;
   readonly replicas: readonly RetirementReplica[];
   /** Resolves to undefined if the keyspace was dropped. Rejects if that cannot be determined. */
@@ -48,12 +50,14 @@ const forwardGraceMs = 2_500;
 /** Average time to back off when another gateway is doing the same work. */
 const yieldMs = 2_000;
 const minDelayMs = 20;
+/** In intervals of the loop: the time between two checks for work, and for how long passes follow one that finds any. */
+const checkIntervals = { quiet: 2.5, busy: 10 };
 
 /**
  * Retires dead cells (see `Retirement`): cells that have expired, which also reports the expiry in the change log, and
  * deletions that the `DeletionMarker` missed. Replicas that disagree are repaired first.
  *
- * Every gateway runs this, and backs off if it finds that another one retired the cells first.
+ * The gateway on duty runs this, and backs off if it finds that another one retired the cells first.
  */
 export class Retirer {
   readonly #deps: RetirerDeps;
@@ -63,14 +67,17 @@ export class Retirer {
   #stopped = false;
   #currentPass: Promise<unknown> = Promise.resolve();
   #pausedUntilMs = 0;
+  #nextCheckMs = -Infinity;
+  #hasWork = false;
 
   constructor(deps: RetirerDeps) {
     this.#deps = deps;
   }
 
   start(everyMs: number): void {
-    const { clock, log } = this.#deps;
+    const { clock, log, duty } = this.#deps;
     this.#loop = repeat({ clock, log, name: 'retirement', everyMs }, async () => {
+      if (!duty.isOnDuty || !(await this.#checkForWork(everyMs))) return;
       while (!this.#stopped && clock.monotonicMs() >= this.#pausedUntilMs) {
         const startMs = clock.monotonicMs();
         this.#currentPass = this.runPass();
@@ -102,6 +109,24 @@ export class Retirer {
       groupByKeyspace(keys).map((group) => this.#findRetirable(group, nowMs)),
     );
     return this.#retire(retirable.flat());
+  }
+
+  /** Looks ahead to the cells that become due before the next check, so that checking less often delays none of them. */
+  async #checkForWork(everyMs: number): Promise<boolean> {
+    const { clock, replicas } = this.#deps;
+    const startMs = clock.monotonicMs();
+    if (startMs < this.#nextCheckMs) return this.#hasWork;
+    const byMs = Math.ceil(
+      clock.nowMs() + Math.ceil(checkIntervals.quiet) * everyMs - expiryGraceMs,
+    );
+    const pages = await Promise.all(
+      replicas
+        .filter(({ votes }) => votes)
+        .map((one) => one.listDeadCells({ byMs, limit: 1 }, this.#callOptions()).catch(() => [])),
+    );
+    this.#hasWork = pages.some((cells) => cells.length > 0);
+    this.#nextCheckMs = startMs + everyMs * checkIntervals[this.#hasWork ? 'busy' : 'quiet'];
+    return this.#hasWork;
   }
 
   async #fetchPage(replica: RetirementReplica, byMs: number): Promise<DeadCellPage> {

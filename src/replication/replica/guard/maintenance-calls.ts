@@ -35,6 +35,10 @@ export abstract class MaintenanceCalls {
     this.guardVote('key_digests', options, () => this.inner.keyDigests(request, options));
   sampleSizes: Replica['sampleSizes'] = (requests, options) =>
     this.guardVote('sample_sizes', options, () => this.inner.sampleSizes(requests, options));
+  summarizeKeyspaces: Replica['summarizeKeyspaces'] = (request, options) =>
+    this.guardVote('summarize_keyspaces', options, () =>
+      this.inner.summarizeKeyspaces(request, options),
+    );
   fillTokens: Replica['fillTokens'] = (limit, options) =>
     this.guard('fill_tokens', () => this.inner.fillTokens(limit, options));
   listTombstones: Replica['listTombstones'] = (request, options) =>

@@ -214,6 +214,9 @@ export class PostgresReplica implements Replica {
   sampleSizes: Replica['sampleSizes'] = (requests, { deadlineMs }) =>
     this.#reads.call(sampleKind(requests), undefined, deadlineMs);
 
+  summarizeKeyspaces: Replica['summarizeKeyspaces'] = (request, { deadlineMs }) =>
+    this.#reads.call(digestCalls.summariesKind(request), undefined, deadlineMs);
+
   async fillTokens(limit: number, { deadlineMs }: CallOptions): Promise<number> {
     const kind = digestCalls.withoutTokenKind(limit);
     const columns = await this.#reads.call(kind, undefined, deadlineMs);

@@ -40,7 +40,7 @@ const bytesPerKey = 4_194_304;
 /**
  * Finishes the intents that dead gateways left, so that feeds and indexes do not wait for the next writer.
  *
- * Every gateway lists the intents, but only the one with the lease works on them. The lease is held only while there is
+ * The gateway on duty lists the intents. There may be several, and only the one with the lease works on them. The lease is held only while there is
  * work, so an idle cluster writes nothing. Each pass visits every intent, so a stuck one cannot starve the others.
  */
 export class IntentSweeper {
@@ -52,6 +52,7 @@ export class IntentSweeper {
   });
   #loop: Loop | undefined;
   #isStopped = false;
+  #foundMs = -Infinity;
 
   constructor(deps: SweeperDeps) {
     const { clock, gatewayId: owner } = deps.intents.coordinator;
@@ -60,8 +61,15 @@ export class IntentSweeper {
   }
 
   start(everyMs: number): void {
-    const { clock, log } = this.#deps.intents.coordinator;
-    this.#loop = repeat({ clock, log, name: 'intent sweep', everyMs }, () => this.sweep());
+    const { clock, log, duty } = this.#deps.intents.coordinator;
+    let sweptMs = -Infinity;
+    this.#loop = repeat({ clock, log, name: 'intent sweep', everyMs }, async () => {
+      // After a pass that found no intent, one is skipped.
+      const mayWait = this.#foundMs < sweptMs && clock.monotonicMs() < sweptMs + 1.5 * everyMs;
+      if (!duty.isOnDuty || mayWait) return;
+      sweptMs = clock.monotonicMs();
+      await this.sweep();
+    });
   }
 
   /** Starts no more work. An interrupted key is left to another gateway. */
@@ -97,6 +105,7 @@ export class IntentSweeper {
     const { clock } = this.#deps.intents.coordinator;
     try {
       for await (const page of intentPages(replica, () => deadlineIn(clock, listTimeoutMs))) {
+        this.#foundMs = clock.monotonicMs();
         const due = page.filter((listed) => isDue(listed, clock.nowMs()));
         await forEachLimited(due, maxKeysPerReplica, ({ ref }) =>
           this.#sweepCell(replica, ref, pass).catch((error: unknown) => {

@@ -9,8 +9,10 @@ import type {
   TombstoneRequest,
   KeyDigestPage,
   KeyRequest,
+  KeyspaceSummary,
   RepairClaim,
   RepairProgress,
+  SummaryRequest,
 } from '../../digest-source.ts';
 import { refName } from '../../cell-ref.ts';
 import { alone, byPosition, type CallKind } from '../batching/call-kind.ts';
@@ -31,6 +33,7 @@ import {
   keyDigests,
   rowsWithoutToken,
   scopeValues,
+  summarizeKeyspaces,
 } from '../statements/digest-statements.ts';
 import {
   claimRepair,
@@ -78,6 +81,25 @@ export function keysKind(request: KeyRequest): CallKind<undefined, KeyDigestPage
       })),
       exhausted: rows.length < limit,
     }),
+  });
+}
+
+export function summariesKind(
+  request: SummaryRequest,
+): CallKind<undefined, readonly KeyspaceSummary[]> {
+  const { after, limit, maxRows } = request;
+  return alone({
+    name: 'summarize_keyspaces',
+    statement: summarizeKeyspaces,
+    values: [after?.tenant ?? '', after?.storageName ?? '', limit, maxRows],
+    reply: (rows) =>
+      rows.map(([tenant, storageName, digest, count, deadSince]) => ({
+        tenant: tenant as string,
+        storageName: storageName as string,
+        digest: (digest as string | null) ?? undefined,
+        rows: count as number,
+        deadSinceMs: deadSince === null ? undefined : Number(deadSince),
+      })),
   });
 }
 

@@ -140,6 +140,29 @@ export function keyDigests(
   };
 }
 
+/** `held` steps through the primary key from one keyspace to the next, so the cost does not depend on their sizes. */
+export const summarizeKeyspaces: Statement = {
+  name: 'quorate_summarize_keyspaces',
+  text: `
+    with recursive held (tenant, keyspace, n) as (
+      select $1::text collate "C", $2::text collate "C", 0
+      union all
+      select following.tenant, following.keyspace, h.n + 1 from held h cross join lateral (
+        select c.tenant, c.keyspace from cells c where (c.tenant, c.keyspace) > (h.tenant, h.keyspace)
+        order by c.tenant, c.keyspace limit 1
+      ) as following where h.n < $3::int
+    )
+    select h.tenant, h.keyspace, s.* from held h cross join lateral (
+      select case when count(*) <= $4::int and count(*) = count(token) then coalesce(encode(sha256(convert_to(
+          string_agg(digest || ' ' || length(key) || ' ' || key, '') filter (where digest <> 0), 'UTF8')), 'hex'), '') end,
+        (count(*) filter (where digest <> 0))::int, min(gone_at) filter (where gone_at > 0)
+      from (
+        select c.key, c.digest, c.token, c.gone_at from cells c where c.tenant = h.tenant and c.keyspace = h.keyspace
+        order by c.tenant, c.keyspace, c.key limit $4::int + 1
+      ) as page
+    ) as s where h.n > 0 order by h.n`,
+};
+
 export const rowsWithoutToken: Statement = {
   name: 'quorate_without_token',
   text: `select tenant, keyspace, key, siblings, context, digest from cells where token is null limit $1`,

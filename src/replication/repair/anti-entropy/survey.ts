@@ -1,0 +1,62 @@
+import type { KeyspaceSummary } from '../../replica/digest-source.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Clock } from '../../../base/runtime/clock.ts';
+import { deadlineIn } from '../../../base/runtime/deadline.ts';
+import type { RepairKeyspace } from './repair-keyspace.ts';
+
+/** What each replica holds, by ID and then by `nameOf`. A replica that failed to say has `undefined`. */
+export type Survey = ReadonlyMap<string, ReadonlyMap<string, KeyspaceSummary> | undefined>;
+
+const pageLimits = { limit: 100, maxRows: 500 };
+const callTimeoutMs = 5_000;
+
+/** Summarizes every keyspace on these replicas, many in one statement. It ends early once `proceed` returns false. */
+export async function takeSurvey(
+  clock: Clock,
+  replicas: readonly Replica[],
+  proceed: (workedMs: number) => Promise<boolean>,
+): Promise<Survey> {
+  const summarize = async (replica: Replica) => {
+    const summaries = new Map<string, KeyspaceSummary>();
+    for (let after: KeyspaceSummary | undefined; ;) {
+      const startMs = clock.monotonicMs();
+      const options = deadlineIn(clock, callTimeoutMs);
+      const page = await replica.summarizeKeyspaces({ ...pageLimits, after }, options);
+      for (const summary of page) summaries.set(nameOf(summary), summary);
+      if (page.length < pageLimits.limit) return summaries;
+      if (!(await proceed(clock.monotonicMs() - startMs))) return undefined;
+      after = page.at(-1);
+    }
+  };
+  const entries = replicas.map(
+    async (replica) => [replica.id, await summarize(replica).catch(() => undefined)] as const,
+  );
+  return new Map(await Promise.all(entries));
+}
+
+/**
+ * Returns the keyspace's summary if the survey shows that a pass would find no difference. Replicas that it left out
+ * are ignored, as a pass could not compare them either.
+ */
+export function agreedSummary(
+  survey: Survey,
+  keyspace: RepairKeyspace,
+): Pick<KeyspaceSummary, 'rows' | 'deadSinceMs'> | undefined {
+  const groups = Array.from({ length: keyspace.partitions }, (_, at) => keyspace.primariesOf(at));
+  const holders = new Set(groups.flat().map(({ id }) => id));
+  const reports = [...holders].filter((id) => survey.has(id)).map((id) => survey.get(id));
+  if (reports.includes(undefined)) return undefined;
+  const [first = empty, ...others] = reports.map((one) => one?.get(nameOf(keyspace)) ?? empty);
+  if (first.digest === undefined || others.some(({ digest }) => digest !== first.digest))
+    return undefined;
+  // If the holders have different partitions, equal contents mean that some rows are misplaced.
+  return first.rows === 0 || groups.every(({ length }) => length === holders.size)
+    ? first
+    : undefined;
+}
+
+const empty = { rows: 0, digest: '', deadSinceMs: undefined };
+
+function nameOf({ tenant, storageName }: Pick<KeyspaceSummary, 'tenant' | 'storageName'>): string {
+  return `${tenant}\0${storageName}`;
+}
