@@ -352,7 +352,7 @@ export class PostgresReplica implements Replica {
       prepare: (force) => this.#migration.ensureMigrated(force),
       onConnected: (connection) => this.#onConnected(connection),
       onCommitted: (xid, connection) => this.identityStore.recordCommit(xid, connection),
-      onWritten: () => this.#notifier.schedule(),
+      onWritten: (calls) => this.#notifier.schedule(calls),
     });
   }
 

@@ -48,7 +48,7 @@ export class ChangeNotifier {
    * Schedules a notification of writes, each with the `refName` of its key. Nothing waits for it and failures are
    * ignored; see docs/internals/change-feed.md.
    */
-  schedule(writes: readonly { readonly key: string }[] = []): void {
+  schedule(writes: readonly { readonly key: string }[]): void {
     for (const { key } of writes) if (this.#written.size <= maxNotices) this.#written.add(key);
     const backoffMs = this.#notBeforeMs - this.#clock.monotonicMs();
     this.#timer ??= this.#clock.after(Math.max(minIntervalMs, backoffMs), () => {
