@@ -3,7 +3,7 @@ import { applicationGrowing } from './workloads/application/growing.ts';
 import { application } from './workloads/application/scenario.ts';
 import { availability } from './workloads/availability.ts';
 import { causal } from './workloads/causal.ts';
-import { changes, changesMoved, changesOfKeys } from './workloads/changes.ts';
+import { changes, changesMoved, changesOfKeys, changesRelocated } from './workloads/changes.ts';
 import { changesReplaced } from './workloads/changes-replaced.ts';
 import { clocks } from './workloads/clocks.ts';
 import { cutting } from './workloads/cutting.ts';
@@ -94,6 +94,7 @@ export const scenarios: readonly Scenario[] = [
   changesOfKeys,
   changesMoved,
   changesReplaced,
+  changesRelocated,
   availability,
   clocks,
   regions,
@@ -116,9 +117,7 @@ export const scenarios: readonly Scenario[] = [
   ...[range, handoff, sloppy, outages, strays].map((scenario) =>
     moving(scenario, { initialMembers: 4 }),
   ),
-  ...[quorum, linearizable, leader, session, changes, changesOfKeys, range].map((scenario) =>
-    cutting(scenario),
-  ),
+  ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
   moving(indexes, { slowness: 2 }),
   singleMoving,
   stallsMoving,

@@ -473,7 +473,7 @@ export const controls: readonly Control[] = [
   },
   {
     name: 'a subscription stays on the old replicas',
-    scenario: 'changes-of-keys-cutting',
+    scenario: 'changes-relocated',
     defects: () => ({ feedTopology: onOldReplicas }),
   },
   {

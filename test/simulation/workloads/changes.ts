@@ -1,10 +1,14 @@
 import type { LevelName } from '../../../src/data/metadata/levels.ts';
+import { rangesIn, withRanges } from '../../../src/data/topology/range-edits.ts';
+import { setPaused } from '../../../src/data/topology/record.ts';
+import { RING_SIZE } from '../../../src/replication/placement/token.ts';
 import { checkChanges } from '../checkers/changes.ts';
 import { Client } from '../client.ts';
 import { finalState } from '../final-state.ts';
 import type { Scenario } from '../scenario.ts';
 import type { FeedOptions } from '../world/gateway.ts';
 import type { World } from '../world/world.ts';
+import { cutting } from './cutting.ts';
 import { createAudience, dismiss, listen, stay, type Audience } from './subscribers.ts';
 
 const keyspace = 'board';
@@ -90,6 +94,40 @@ export const changesMoved: Scenario = {
     await posts(world);
   },
 };
+
+const whileCutting = cutting(changesOfKeys);
+
+/** A gap excuses every earlier write, so the clients write again after all ranges have moved. */
+export const changesRelocated: Scenario = {
+  ...whileCutting,
+  name: 'changes-relocated',
+  guarantee: 'changes, with keys that split and move to other replicas',
+  setting: { ...whileCutting.setting, replicas: 6, initialMembers: 6 },
+  async clients(world) {
+    await whileCutting.clients(world);
+    await relocate(world);
+    await posts(world);
+  },
+};
+
+/** Moves every range to one random point. Gives up after 30 seconds, because faults can block a move. */
+async function relocate(world: World): Promise<void> {
+  const space = world.keyspaces.find(({ tenant, name }) => tenant === 't' && name === keyspace)!;
+  const point = Math.floor(world.randomFor('relocation').next() * RING_SIZE);
+  const isThere = (record) => rangesIn(record, space).every((range) => range.point === point);
+  const step = (found) => {
+    if (found.change) return setPaused(found, false);
+    const moved = rangesIn(found, space).map((range) => ({ ...range, point }));
+    return isThere(found) ? undefined : withRanges(found, space, moved);
+  };
+  for (const endMs = world.schedule.nowMs + 30_000; world.schedule.nowMs < endMs;) {
+    const gateway = world.gateways[0]!;
+    const { manager } = gateway.assembled.topology!;
+    const record = await gateway.ask(() => manager.change(step)).catch(() => undefined);
+    if (record && !record.change && isThere(record)) return;
+    await world.sleep(1_000);
+  }
+}
 
 /** Returns the key that a subscriber follows, or undefined for all keys. */
 type KeyOf = (subscriber: number) => string | undefined;
