@@ -145,26 +145,28 @@ describe.each([
     expect((await buckets(bucketing, { storageName: 'other' })).size).toBe(0);
   });
 
-  test('come with samples of the rows that have the lowest tokens', async () => {
+  test('come with samples of the rows that follow a token', async () => {
     const cells = await some(40);
     await replica.prepare(ref('promised'), 4_097, inTime());
-    const keys = [...cells.keys(), 'promised'].sort((a, b) => tokenOf(a) - tokenOf(b));
+    const start = 4e9;
+    const distanceOf = (key: string): number => (tokenOf(key) - start) >>> 0;
+    const keys = [...cells.keys(), 'promised'].sort((a, b) => distanceOf(a) - distanceOf(b));
     const sample = (limit: number) => {
       const rows = keys
         .slice(0, limit)
         .filter((key) => cells.has(key))
         .map((key) => [key, Buffer.byteLength(key) + storedBytes(cells.get(key)!)] as const);
-      const endToken = limit < keys.length ? tokenOf(keys[limit]!) : fullRing.to;
-      return { endToken, count: rows.length, bytes: rows.reduce((sum, [, n]) => sum + n, 0), rows };
+      const span = limit < keys.length ? distanceOf(keys[limit]!) : fullRing.to;
+      return { span, count: rows.length, bytes: rows.reduce((sum, [, n]) => sum + n, 0), rows };
     };
     const requests = [
-      { ...scope(), limit: 10, listsKeys: true },
-      { ...scope(), storageName: 'other', limit: 10, listsKeys: true },
-      { ...scope(), limit: keys.length, listsKeys: false },
+      { ...scope(), start, limit: 10, listsKeys: true },
+      { ...scope(), storageName: 'other', start, limit: 10, listsKeys: true },
+      { ...scope(), start, limit: keys.length, listsKeys: false },
     ];
     expect(await replica.sampleSizes(requests, inTime())).toEqual([
       sample(10),
-      { endToken: fullRing.to, count: 0, bytes: 0, rows: [] },
+      { span: fullRing.to, count: 0, bytes: 0, rows: [] },
       { ...sample(keys.length), rows: [] },
     ]);
   });

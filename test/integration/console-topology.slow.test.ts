@@ -276,6 +276,33 @@ browserTest('ranges, leaders and copies can be changed', async () => {
   await expectMembers([...firstMembers, 'replica-4']);
 });
 
+browserTest(
+  'storage shows the size of each replica, and where a tenant and its models are',
+  async () => {
+    for (let nth = 0; nth < 11; nth += 1) {
+      const { createApiKey } =
+        await run(`mutation { createTenant(input: { name: "team-${nth}" }) { name }
+      createApiKey(tenant: "team-${nth}", role: ADMIN) { secret } }`);
+      const create = 'createKeyspace(input: { name: "notes", partitioner: RANGE }) { id }';
+      await run(`mutation { ${create} }`, createApiKey.secret);
+    }
+    const page = await open('topology');
+    const rowsOf = (name) => page.getByRole('table', { name, exact: true }).locator('tbody tr');
+    await see(page, 'These are the 10 largest of 13 tenants.');
+    await see(rowsOf('Replica sizes').filter({ hasText: 'replica-4' }), /KiB/);
+    await see(rowsOf('Data of demo').filter({ hasText: 'demo' }), 'Hashed');
+    await expectAccessible(page, 'storage');
+    await click(rowsOf('Tenants'), 'shop');
+    await see(rowsOf('Data of shop').filter({ hasText: 'Task' }), '1 range');
+    await page.getByLabel('Find a tenant').fill('m-9');
+    const { cluster: found } = await run(
+      '{ cluster { ranges(tenant: "team-9", keyspace: "notes") { replicas } } }',
+    );
+    for (const id of found.ranges[0].replicas) await see(rowsOf('Data of team-9'), id);
+    expect(await rowsOf('Tenants').count()).toBe(1);
+  },
+);
+
 browserTest('a change shows its progress, and can be paused and rolled back', async () => {
   const page = await open('topology');
   await stage(page, 'replica-4', 'Replace with replica-5');

@@ -92,7 +92,7 @@ const calls = {
   countEntries: [indexes.countEntriesKind({ ...indexed, from: '1:3', to: '1;', limit: 10 })],
   buckets: [digests.bucketsKind({ ...scope, tokens, bucketing: { arcs: 256 } })],
   keyDigests: [digests.keysKind({ ...scope, tokens: [tokens], limit: 10 })],
-  sampleSizes: [sampleKind([{ ...scope, limit: 10, listsKeys: true }])],
+  sampleSizes: [sampleKind([{ ...scope, start: 5, limit: 10, listsKeys: true }])],
   copyOut: [copyOutKind({ ...scope, tokens, limit: 10, bytes: 1e6 })],
   copyIn: [copyInKind({ ...scope, columns: copied }, { clock, deadlineMs, epoch: 1 })],
   summaries: [digests.summariesKind({ limit: 10, maxRows: 10 })],

@@ -131,7 +131,9 @@ test.each([1, 2, 3])('a plan counts all keyspaces while replica %d is lost', asy
 
 test('a plan warns about keyspaces that it could not count', async () => {
   const { bench, ask } = await world();
-  bench.replica(name(1)).only('digests', 'down');
+  // Other keyspaces can be counted from their other copies.
+  const single = await bench.keyspace('single', { partitioner: 'RANGE', replicationFactor: 1 });
+  bench.holders(single, 'k')[0].only('digests', 'down');
   const { notes } = await ask(0, 'plan', { ...nothing, add: [name(4)] });
   expect(notes).toEqual([expect.stringMatching(/^The estimates are too low/)]);
 });

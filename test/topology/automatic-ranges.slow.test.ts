@@ -3,6 +3,7 @@ import { MemoryGossipTable } from '../support/memory-replica/memory-gossip-table
 import { silentLog } from '../../src/base/runtime/log.ts';
 import { LoadMeter } from '../../src/data/topology/load/load-meter.ts';
 import { RangeBalancer } from '../../src/data/topology/load/range-balancer.ts';
+import { RangeSizes } from '../../src/data/topology/load/range-sizes.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const letters = [...'abcdefghijklmnopqrstuvwxyzABCDEF'];
@@ -100,19 +101,9 @@ describe('automatic balancing', () => {
     let minutes = 0;
     const clock = { ...bench.clock, monotonicMs: () => minutes * 60_000, nowMs: () => 0 };
     const judge = new RangeBalancer({
-      ...{
-        clock,
-        log: silentLog,
-        cluster,
-        directory,
-        ranges,
-        owner: 'judge',
-        meter: new LoadMeter(),
-      },
-      sizes: {
-        of: async () => new Map(['', 'd', 'm'].map((from) => [from, { keys: 1, bytes: 9 }])),
-        invalidate: () => {},
-      },
+      ...{ clock, log: silentLog, cluster, directory, ranges, manager: topology.manager },
+      ...{ owner: 'judge', meter: new LoadMeter(), hotModels: { observe: async () => {} } },
+      sizes: new RangeSizes({ clock: bench.clock, cluster }),
       loadReports: { publish: async () => {}, collect: async () => new Map() },
       settings: { automatic: true, splitMegabytes: 1, splitRequestsPerSecond: 20 },
     });
@@ -121,6 +112,63 @@ describe('automatic balancing', () => {
     for (; minutes < 65; minutes += 1) await bench.run(judge.pass());
     expect((await list()).map(({ from }) => from)).toEqual(['', 'd']);
   }, 60_000);
+
+  test('spreads a large model over a cluster that grows from 3 to 12 replicas', async () => {
+    const ids = Array.from({ length: 12 }, (_, nth) => `replica-${nth + 1}`);
+    const ranges = { automatic: true, splitMegabytes: 1, splitRequestsPerSecond: 2_000 };
+    const options = { share: 1, gateway: 'b', ranges, initialMembers: ids.slice(0, 3) };
+    const bench = new Bench(12, undefined, undefined, options);
+    const { manager, administration } = bench.gateway.topology;
+    await bench.run(manager.initialize());
+    const keyspace = await bench.keyspace('log', { partitioner: 'RANGE' });
+    const keys = Array.from({ length: 200 }, (_, nth) => `${1e6 + nth}`);
+    const value = JSON.stringify('x'.repeat(20_000));
+    for (const key of keys)
+      await bench.run(bench.store.put(me, { keyspace: 'log', key, value }, {}));
+    await bench.clock.advance(20_000);
+    expect(manager.current.ranges).toBeUndefined();
+    const request = { add: ids.slice(3), remove: [], replace: [], acceptLoss: false };
+    const plan = await bench.run(administration.plan(request));
+    await bench.run(administration.commit(plan.id));
+    // It takes at most 75 seconds from one automatic move to the next.
+    for (let epoch = 0, rounds = 0; epoch !== manager.current.epoch; rounds += 1) {
+      expect(rounds).toBeLessThan(8);
+      ({ epoch } = manager.current);
+      await bench.clock.advance(100_000);
+    }
+    const counts = bench.replicas.map((replica) => {
+      const cells = replica.inner.snapshot();
+      return keys.filter((key) => cells.get(`acme\0${keyspace.storageName}\0${key}`)?.digest)
+        .length;
+    });
+    expect(counts.reduce((sum, count) => sum + count)).toBe(600);
+    expect(Math.max(...counts)).toBeLessThanOrEqual(1.3 * 50);
+    const { replicas } = await bench.run(administration.ranges.storage({ search: '', first: 0 }));
+    for (const { id, bytes } of replicas)
+      expect(Math.abs(bytes / 20_300 - counts[ids.indexOf(id)])).toBeLessThan(2);
+  }, 120_000);
+
+  test('advises another partitioner at every gateway when a last range stays hot', async () => {
+    const { bench } = await world({ splitRequestsPerSecond: 2 });
+    const model = { fields: [], objects: {} };
+    await bench.run(
+      bench.gateway.directory.changeForPush('acme', 'log', (record) => ({
+        ...{ ...record, version: record.version + 1, settings: { ...record.settings, model } },
+      })),
+    );
+    const adviceAt = async ({ store }) => (await bench.run(store.cluster().checkHealth())).advice;
+    for (let step = 0; step < 34; step += 1) {
+      if (step === 20) expect(await adviceAt(bench.gateway)).toEqual([]);
+      const read = (nth) =>
+        bench.store.get(me, { keyspace: 'log', key: `${1e6 + 30 * step + nth}` }, {});
+      await bench.run(Promise.all(Array.from({ length: 30 }, (_, nth) => read(nth))));
+      await bench.clock.advance(10_000);
+    }
+    for (const gateway of bench.gateways)
+      expect(await adviceAt(gateway)).toEqual([
+        { text: expect.stringMatching(/model log of tenant "acme" stays hot.*CONSISTENT_HASH/) },
+      ]);
+  }, 120_000);
 
   test('does nothing when disabled', async () => {
     const world1 = await world({ automatic: false });

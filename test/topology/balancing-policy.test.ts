@@ -2,14 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { compareKeys } from '../../src/replication/placement/key-order.ts';
 import { ringPositions } from '../../src/replication/placement/range-points.ts';
-import {
-  groupByRange,
-  planRangeActions,
-  shortestSeparator,
-} from '../../src/data/topology/load/balancing-policy.ts';
+import { groupByRange } from '../../src/data/topology/holdings.ts';
+import { planRangeActions } from '../../src/data/topology/load/balancing-policy.ts';
 import { LoadHistory } from '../../src/data/topology/load/load-history.ts';
 import { LoadMeter } from '../../src/data/topology/load/load-meter.ts';
 import { PeakLoads } from '../../src/data/topology/load/peak-loads.ts';
+import { bestSplit, shortestSeparator } from '../../src/data/topology/load/split-key.ts';
 
 const primariesOn = (members, copies) =>
   ringPositions(members, copies).map(({ primaries }) => primaries);
@@ -18,7 +16,7 @@ const replicaSetsAmong = (letters) => {
   return (copies) => primariesOn(members, copies);
 };
 const limits = {
-  ...{ splitBytes: 1_000, splitPerSecond: 2_000 },
+  ...{ splitBytes: 1_000, splitPerSecond: 2_000, mayReceive: () => true },
   replicaLoads: new Map([...'abcde'].map((id) => [id, 0])),
   replicaSetsOf: replicaSetsAmong('abcde'),
 };
@@ -96,16 +94,55 @@ describe('a range', () => {
     expect(planRangeActions(ranges, limits)).toEqual(acts);
   });
 
-  test('moves to less loaded replicas only if it is busy and was split automatically', () => {
+  test('moves to less loaded replicas with room, if it stays busy and no operator placed it', () => {
     const replicaLoads = new Map([...'abcde'].map((id) => [id, 'abc'.includes(id) ? 2_000 : 0]));
-    const half = range({ from: 'm', isAutomatic: true, samples: even(1_000), peak: undefined });
-    const judge = (one) =>
-      planRangeActions([range({ samples: even(1_000) }), one], { ...limits, replicaLoads });
-    const [{ to, ...move }] = judge(half);
-    expect(move).toEqual({ act: 'move', from: 'm', why: 'load' });
+    const judge = (more, mayReceive = () => true) =>
+      planRangeActions([range({ samples: even(1_000), ...more })], {
+        ...{ ...limits, replicaLoads, mayReceive },
+      });
+    const [{ to, ...move }] = judge();
+    expect(move).toEqual({ act: 'move', from: '', why: 'load' });
     expect(to).toEqual(expect.arrayContaining(['d', 'e']));
-    expect(judge({ ...half, isAutomatic: false })).toEqual([]);
-    expect(judge({ ...half, samples: even(100) })).toEqual([]);
+    expect(judge({}, (id) => id !== 'd')[0].to).not.toContain('d');
+    expect(judge({ isPinned: true })).toEqual([]);
+    expect(judge({ samples: even(100) })).toEqual([]);
+    expect(judge({ earlier: even(100) })).toEqual([]);
+  });
+
+  test('is not merged if that would undo a manual move or fill a replica', () => {
+    const apart = range({ from: 'm', isAutomatic: true, replicas: ['c', 'd', 'e'] });
+    const judge = (ranges, more) => planRangeActions(ranges, { ...limits, ...more });
+    expect(judge([range(), apart])).toHaveLength(1);
+    expect(judge([range(), apart], { mayReceive: () => false })).toEqual([]);
+    for (const first of [range(), range({ isPinned: true })])
+      expect(judge([first, { ...apart, isPinned: true }])).toEqual([]);
+  });
+});
+
+describe('a range of a partitioned model', () => {
+  const lists = (key, perSecond) =>
+    Array.from({ length: 30 }, () => ({ key, perSecond: perSecond / 30 }));
+  const gets = (prefix, perSecond) =>
+    even(perSecond).map((one) => ({ ...one, key: prefix + one.key }));
+  const [a, b] = ['0a000000-', '0b000000-'];
+
+  test.each([
+    ['between two values', [...gets(a, 1_400), ...gets(b, 700)], ['0b']],
+    ['between the lists of two values', [...lists(a, 1_400), ...lists(b, 700)], ['0b']],
+    ['within a value that is hot by itself', gets(a, 2_100), [`${a}k`]],
+    ['nowhere if a value below the threshold dominates', [...gets(a, 1_900), ...gets(b, 200)], []],
+    ['nowhere for the lists of one value', [...lists(a, 3_000), ...gets(a, 2_000)], []],
+    ['nowhere for lists of the whole model', [...lists('', 3_000), ...gets(a, 1_500)], []],
+  ])('is split by load %s', (_, samples, keys) => {
+    const actions = planRangeActions([range({ samples })], { ...limits, isPartitioned: true });
+    expect(actions.map(({ at }) => at)).toEqual(keys);
+  });
+
+  test('is split by size within a value only if that is huge', () => {
+    const sized = (prefix) => [...'wxyz'].map((key) => ({ key: prefix + key, weight: 1 }));
+    const samples = [...sized(a), { key: b, weight: 0.1 }];
+    expect(bestSplit(samples, { maxValueWeight: 4 }).at).toBe('0b');
+    expect(bestSplit(samples, { maxValueWeight: 3 }).at).toBe(`${a}y`);
   });
 });
 

@@ -541,12 +541,23 @@ export type MoveInProgressQueryVariables = Exact<{ [key: string]: never; }>;
 
 export type MoveInProgressQuery = { readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
-export type RangesQueryVariables = Exact<{ [key: string]: never; }>;
+export type StorageQueryVariables = Exact<{
+  search?: string | null | undefined;
+  first?: number | null | undefined;
+}>;
 
 
-export type RangesQuery = { readonly cluster: { readonly ranges: ReadonlyArray<{ readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly bytes: number | null, readonly requestsPerSecond: number | null }> } };
+export type StorageQuery = { readonly cluster: { readonly storage: { readonly isComplete: boolean, readonly tenantCount: number, readonly replicas: ReadonlyArray<{ readonly id: string, readonly bytes: number, readonly shareBytes: number }>, readonly tenants: ReadonlyArray<{ readonly name: string, readonly bytes: number | null, readonly replicas: ReadonlyArray<string>, readonly keyspaces: ReadonlyArray<{ readonly name: string, readonly ranges: number, readonly bytes: number | null, readonly replicas: ReadonlyArray<string> }> }> } } };
 
-export type RangeFragment = { readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly bytes: number | null, readonly requestsPerSecond: number | null };
+export type RangesQueryVariables = Exact<{
+  tenant: string;
+  keyspace: string;
+}>;
+
+
+export type RangesQuery = { readonly cluster: { readonly ranges: ReadonlyArray<{ readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly pinned: boolean, readonly bytes: number | null, readonly requestsPerSecond: number | null }> } };
+
+export type RangeFragment = { readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly pinned: boolean, readonly bytes: number | null, readonly requestsPerSecond: number | null };
 
 export type MoveFragment = { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> };
 
@@ -1103,11 +1114,6 @@ export type SetCopiesMutationVariables = Exact<{
 
 export type SetCopiesMutation = { readonly updateKeyspace: { readonly name: string, readonly replicationFactor: number, readonly targetReplicationFactor: number | null, readonly regions: ReadonlyArray<{ readonly region: string, readonly copies: number }> } };
 
-export type TopologyRangesQueryVariables = Exact<{ [key: string]: never; }>;
-
-
-export type TopologyRangesQuery = { readonly cluster: { readonly ranges: ReadonlyArray<{ readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly bytes: number | null, readonly requestsPerSecond: number | null }> } };
-
 export type SplitRangeMutationVariables = Exact<{
   tenant: string;
   keyspace: string;
@@ -1187,6 +1193,7 @@ export const RangeFragmentDoc = new TypedDocumentString(`
   from
   replicas
   movingTo
+  pinned
   bytes
   requestsPerSecond
 }
@@ -1548,10 +1555,36 @@ export const MoveInProgressDocument = new TypedDocumentString(`
   waitsFor
   notes
 }`) as unknown as TypedDocumentString<MoveInProgressQuery, MoveInProgressQueryVariables>;
-export const RangesDocument = new TypedDocumentString(`
-    query Ranges {
+export const StorageDocument = new TypedDocumentString(`
+    query Storage($search: String, $first: Int) {
   cluster {
-    ranges {
+    storage(search: $search, first: $first) {
+      isComplete
+      tenantCount
+      replicas {
+        id
+        bytes
+        shareBytes
+      }
+      tenants {
+        name
+        bytes
+        replicas
+        keyspaces {
+          name
+          ranges
+          bytes
+          replicas
+        }
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<StorageQuery, StorageQueryVariables>;
+export const RangesDocument = new TypedDocumentString(`
+    query Ranges($tenant: String!, $keyspace: String!) {
+  cluster {
+    ranges(tenant: $tenant, keyspace: $keyspace) {
       ...Range
     }
   }
@@ -1562,6 +1595,7 @@ export const RangesDocument = new TypedDocumentString(`
   from
   replicas
   movingTo
+  pinned
   bytes
   requestsPerSecond
 }`) as unknown as TypedDocumentString<RangesQuery, RangesQueryVariables>;
@@ -3001,23 +3035,6 @@ export const SetCopiesDocument = new TypedDocumentString(`
     copies
   }
 }`) as unknown as TypedDocumentString<SetCopiesMutation, SetCopiesMutationVariables>;
-export const TopologyRangesDocument = new TypedDocumentString(`
-    query TopologyRanges {
-  cluster {
-    ranges {
-      ...Range
-    }
-  }
-}
-    fragment Range on KeyRange {
-  tenant
-  keyspace
-  from
-  replicas
-  movingTo
-  bytes
-  requestsPerSecond
-}`) as unknown as TypedDocumentString<TopologyRangesQuery, TopologyRangesQueryVariables>;
 export const SplitRangeDocument = new TypedDocumentString(`
     mutation SplitRange($tenant: String!, $keyspace: String!, $at: String!) {
   splitRange(tenant: $tenant, keyspace: $keyspace, at: $at) {

@@ -3,8 +3,8 @@ import {
   ClusterDocument,
   MoveInProgressDocument,
   RangesDocument,
+  StorageDocument,
   type ClusterQuery,
-  type RangeFragment,
 } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
@@ -20,6 +20,9 @@ import { Verdict } from './verdict.tsx';
 
 const pollIntervalMs = 2_000;
 const rangesPollIntervalMs = 10_000;
+const storagePollIntervalMs = 60_000;
+/** The Topology page finds the others. */
+const largestTenants = { first: 20 };
 const maxLatencySamples = 60;
 const noVariables = {};
 
@@ -66,7 +69,9 @@ function Replicas({ data }: { readonly data: ClusterQuery }) {
   const [highlighted, setHighlighted] = useState<string>();
   const rangeKeyspaces = useRangeKeyspaces();
   const [selected, setSelected] = useState('');
-  const ranges = rangeKeyspaces.get(selected);
+  const variables = rangeKeyspaces.get(selected);
+  const listing = useQuery(RangesDocument, variables, rangesPollIntervalMs);
+  const ranges = variables && listing.isCurrent ? listing.data?.cluster.ranges : undefined;
   return (
     <div class="cluster-replicas">
       <h2>Replicas</h2>
@@ -102,10 +107,13 @@ function Regions({ replicas }: ClusterQuery['cluster']) {
   return regions.length === 0 ? null : <p class="muted">Regions: {listFormat.format(regions)}.</p>;
 }
 
-/** Returns the ranges of each range-partitioned keyspace, keyed by `tenant/keyspace`. */
-function useRangeKeyspaces(): ReadonlyMap<string, readonly RangeFragment[]> {
-  const { data } = useQuery(RangesDocument, noVariables, rangesPollIntervalMs);
-  return Map.groupBy(data?.cluster.ranges ?? [], ({ tenant, keyspace }) => `${tenant}/${keyspace}`);
+/** Returns the largest tenants' range-partitioned keyspaces, keyed by `tenant/keyspace`. */
+function useRangeKeyspaces(): ReadonlyMap<string, { tenant: string; keyspace: string }> {
+  const { data } = useQuery(StorageDocument, largestTenants, storagePollIntervalMs);
+  const all = (data?.cluster.storage.tenants ?? []).flatMap(({ name: tenant, keyspaces }) =>
+    keyspaces.flatMap(({ name, ranges }) => (ranges > 0 ? { tenant, keyspace: name } : [])),
+  );
+  return new Map(all.map((one) => [`${one.tenant}/${one.keyspace}`, one]));
 }
 
 interface PlacementSelectProps {

@@ -20,14 +20,15 @@ const columns: readonly Column<RangeFragment>[] = [
   },
   {
     title: 'Replicas',
-    cell: ({ replicas, movingTo }) => (
+    cell: ({ replicas, movingTo, pinned }) => (
       <>
-        <Replicas ids={replicas} />
+        <ReplicaNames ids={replicas} />
         {movingTo.length > 0 && (
           <>
-            , moving to <Replicas ids={movingTo} />
+            , moving to <ReplicaNames ids={movingTo} />
           </>
         )}
+        {pinned && <span class="muted"> (moved by hand)</span>}
       </>
     ),
   },
@@ -44,7 +45,7 @@ const columns: readonly Column<RangeFragment>[] = [
   },
 ];
 
-function Replicas({ ids }: { readonly ids: readonly string[] }) {
+export function ReplicaNames({ ids }: { readonly ids: readonly string[] }) {
   return (
     <span class="replicas">
       {ids.map((id) => (

@@ -3,8 +3,8 @@ import { request } from '../api/client.ts';
 import {
   MergeRangeDocument,
   MoveRangeDocument,
+  RangesDocument,
   SplitRangeDocument,
-  TopologyRangesDocument,
   type RangeFragment,
   type TopologyReplicaFragment,
 } from '../api/operations.generated.ts';
@@ -18,26 +18,29 @@ import { escapeInvisible } from '../ui/invisible-chars.ts';
 import { TextField } from '../ui/text-field.tsx';
 import { Choice } from './choice.tsx';
 
-interface RangesEditorProps {
+export interface RangeFormProps {
   readonly members: readonly TopologyReplicaFragment[];
   readonly isMoving: boolean;
   readonly onStarted: () => void;
 }
 
-const noVariables = {};
+interface RangesEditorProps extends RangeFormProps {
+  readonly tenant: string;
+  /** The tenant's keyspaces that use the RANGE partitioner. */
+  readonly keyspaces: readonly string[];
+}
+
 const pollIntervalMs = 10_000;
 
-/** Splits, merges and moves ranges. It is hidden if no keyspace uses the RANGE partitioner. */
-export function RangesEditor(props: RangesEditorProps) {
-  const { data, error, refetch } = useQuery(TopologyRangesDocument, noVariables, pollIntervalMs);
-  useEffect(refetch, [props.isMoving]);
+/** Splits, merges and moves ranges. It is hidden if there are no `keyspaces`. */
+export function RangesEditor({ tenant, keyspaces, ...props }: RangesEditorProps) {
   const [chosen, setChosen] = useState('');
-  const all = data?.cluster.ranges ?? [];
-  const keyspaces = Map.groupBy(all, ({ tenant, keyspace }) => `${tenant}/${keyspace}`);
-  const names = [...keyspaces.keys()];
-  const name = keyspaces.has(chosen) ? chosen : (names[0] ?? '');
-  const ranges = keyspaces.get(name);
-  if (!ranges) return error ? <ErrorMessage error={error} onRetry={refetch} /> : null;
+  const name = keyspaces.includes(chosen) ? chosen : keyspaces[0];
+  const variables = name === undefined ? undefined : { tenant, keyspace: name };
+  const { data, error, refetch } = useQuery(RangesDocument, variables, pollIntervalMs);
+  useEffect(refetch, [props.isMoving]);
+  if (name === undefined) return null;
+  const ranges = data?.cluster.ranges.filter(({ keyspace }) => keyspace === name) ?? [];
   const onStarted = (): void => {
     refetch();
     props.onStarted();
@@ -50,12 +53,12 @@ export function RangesEditor(props: RangesEditorProps) {
         <Choice
           label="Keyspace with ranges"
           value={name}
-          options={names.map((option) => [option, option])}
+          options={keyspaces.map((option) => [option, `${tenant}/${option}`])}
           onChange={setChosen}
         />
       </div>
       <Ranges ranges={ranges} />
-      <RangeForm key={name} {...{ ...props, ranges, onStarted }} />
+      {ranges.length > 0 && <RangeForm key={name} {...{ ...props, ranges, onStarted }} />}
     </section>
   );
 }
@@ -76,7 +79,7 @@ const actions = [
 const quoteKey = (key: string): string => escapeInvisible(JSON.stringify(key));
 const rangeTitle = (from: string): string => (from === '' ? '(first key)' : quoteKey(from));
 
-function RangeForm(props: RangesEditorProps & { readonly ranges: readonly RangeFragment[] }) {
+function RangeForm(props: RangeFormProps & { readonly ranges: readonly RangeFragment[] }) {
   const { ranges, members, isMoving, onStarted } = props;
   const [edit, setEdit] = useState<RangeEdit>({ action: 'split', to: [] });
   const { action, to } = edit;
@@ -143,7 +146,7 @@ function describeEdit({ action, at = '', to }: RangeEdit): string {
   const range = at === '' ? 'The first range' : `The range that starts at ${quoteKey(at)}`;
   return action === 'merge'
     ? `${range} joins the previous one. Its data moves if they are on different replicas.`
-    : `${range} moves to ${listFormat.format(to)}. Current replicas keep any further copies.`;
+    : `${range} moves to ${listFormat.format(to)}. Current replicas keep any further copies. It then never moves automatically.`;
 }
 
 interface TargetsProps {

@@ -8,7 +8,7 @@ import { plural } from '../ui/format.ts';
 import { CopiesEditor } from './copies-editor.tsx';
 import { Leaders } from './leaders.tsx';
 import { MembersEditor } from './members-editor.tsx';
-import { RangesEditor } from './ranges-editor.tsx';
+import { Storage } from './storage.tsx';
 
 const noVariables = {};
 const pollIntervalMs = 1_000;
@@ -39,7 +39,7 @@ export function TopologyPage({ caller }: PageProps) {
         <>
           <MembersEditor {...common} replicas={replicas} epoch={data.cluster.epoch} />
           <CopiesEditor {...common} members={members} tenant={caller.tenant} />
-          <RangesEditor {...common} members={members} />
+          <Storage {...common} members={members} tenant={caller.tenant} />
           <Leaders />
         </>
       )}

@@ -165,12 +165,19 @@ export type Cluster = {
   readonly partitions: Scalars['Int']['output'];
   readonly ranges: ReadonlyArray<KeyRange>;
   readonly replicas: ReadonlyArray<ReplicaInfo>;
+  readonly storage: _ClusterStorage;
 };
 
 
 export type ClusterRangesArgs = {
   keyspace?: InputMaybe<Scalars['String']['input']>;
   tenant?: InputMaybe<Scalars['String']['input']>;
+};
+
+
+export type ClusterStorageArgs = {
+  first?: InputMaybe<Scalars['Int']['input']>;
+  search?: InputMaybe<Scalars['String']['input']>;
 };
 
 export type ClusterHealth = {
@@ -519,6 +526,7 @@ export type KeyRange = {
   readonly from: Scalars['String']['output'];
   readonly keyspace: Scalars['String']['output'];
   readonly movingTo: ReadonlyArray<Scalars['ID']['output']>;
+  readonly pinned: Scalars['Boolean']['output'];
   readonly replicas: ReadonlyArray<Scalars['ID']['output']>;
   readonly requestsPerSecond?: Maybe<Scalars['Float']['output']>;
   readonly tenant: Scalars['String']['output'];
@@ -1656,6 +1664,30 @@ export type WriteResolution =
   | 'NEVER'
   | 'SUPERSEDED';
 
+export type _ClusterStorage = {
+  readonly __typename?: '_ClusterStorage';
+  readonly isComplete: Scalars['Boolean']['output'];
+  readonly replicas: ReadonlyArray<_ReplicaStorage>;
+  readonly tenantCount: Scalars['Int']['output'];
+  readonly tenants: ReadonlyArray<_TenantStorage>;
+};
+
+export type _KeyspaceStorage = {
+  readonly __typename?: '_KeyspaceStorage';
+  readonly bytes?: Maybe<Scalars['Float']['output']>;
+  readonly name: Scalars['String']['output'];
+  readonly partitioner: Partitioner;
+  readonly ranges: Scalars['Int']['output'];
+  readonly replicas: ReadonlyArray<Scalars['ID']['output']>;
+};
+
+export type _ReplicaStorage = {
+  readonly __typename?: '_ReplicaStorage';
+  readonly bytes: Scalars['Float']['output'];
+  readonly id: Scalars['ID']['output'];
+  readonly shareBytes: Scalars['Float']['output'];
+};
+
 export type _SchemaPushVersion = {
   readonly __typename?: '_SchemaPushVersion';
   readonly author?: Maybe<Scalars['String']['output']>;
@@ -1679,6 +1711,14 @@ export type _TenantJobKind =
   | 'CASCADE'
   | 'INDEX_BUILD'
   | 'SCHEMA_PUSH';
+
+export type _TenantStorage = {
+  readonly __typename?: '_TenantStorage';
+  readonly bytes?: Maybe<Scalars['Float']['output']>;
+  readonly keyspaces: ReadonlyArray<_KeyspaceStorage>;
+  readonly name: Scalars['String']['output'];
+  readonly replicas: ReadonlyArray<Scalars['ID']['output']>;
+};
 
 
 
@@ -1905,9 +1945,13 @@ export type ResolversTypes = {
   WritePlan: ResolverTypeWrapper<WritePlan>;
   WritePlanLevel: WritePlanLevel;
   WriteResolution: WriteResolution;
+  _ClusterStorage: ResolverTypeWrapper<_ClusterStorage>;
+  _KeyspaceStorage: ResolverTypeWrapper<_KeyspaceStorage>;
+  _ReplicaStorage: ResolverTypeWrapper<_ReplicaStorage>;
   _SchemaPushVersion: ResolverTypeWrapper<_SchemaPushVersion>;
   _TenantJob: ResolverTypeWrapper<_TenantJob>;
   _TenantJobKind: _TenantJobKind;
+  _TenantStorage: ResolverTypeWrapper<_TenantStorage>;
 };
 
 /** Mapping between all available schema types and the resolvers parents */
@@ -2027,8 +2071,12 @@ export type ResolversParentTypes = {
   UserToken: UserToken;
   ValueAtPath: ValueAtPath;
   WritePlan: WritePlan;
+  _ClusterStorage: _ClusterStorage;
+  _KeyspaceStorage: _KeyspaceStorage;
+  _ReplicaStorage: _ReplicaStorage;
   _SchemaPushVersion: _SchemaPushVersion;
   _TenantJob: _TenantJob;
+  _TenantStorage: _TenantStorage;
 };
 
 export type ConsistencyDirectiveArgs = {
@@ -2140,6 +2188,7 @@ export type ClusterResolvers<ContextType = RequestContext, ParentType extends Re
   partitions?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   ranges?: Resolver<ReadonlyArray<ResolversTypes['KeyRange']>, ParentType, ContextType, Partial<ClusterRangesArgs>>;
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ReplicaInfo']>, ParentType, ContextType>;
+  storage?: Resolver<ResolversTypes['_ClusterStorage'], ParentType, ContextType, RequireFields<ClusterStorageArgs, 'first'>>;
 };
 
 export type ClusterHealthResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ClusterHealth'] = ResolversParentTypes['ClusterHealth']> = {
@@ -2372,6 +2421,7 @@ export type KeyRangeResolvers<ContextType = RequestContext, ParentType extends R
   from?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   keyspace?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   movingTo?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
+  pinned?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
   requestsPerSecond?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   tenant?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
@@ -2818,6 +2868,27 @@ export type WritePlanResolvers<ContextType = RequestContext, ParentType extends 
   summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
 };
 
+export type _ClusterStorageResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_ClusterStorage'] = ResolversParentTypes['_ClusterStorage']> = {
+  isComplete?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  replicas?: Resolver<ReadonlyArray<ResolversTypes['_ReplicaStorage']>, ParentType, ContextType>;
+  tenantCount?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  tenants?: Resolver<ReadonlyArray<ResolversTypes['_TenantStorage']>, ParentType, ContextType>;
+};
+
+export type _KeyspaceStorageResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_KeyspaceStorage'] = ResolversParentTypes['_KeyspaceStorage']> = {
+  bytes?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  partitioner?: Resolver<ResolversTypes['Partitioner'], ParentType, ContextType>;
+  ranges?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
+  replicas?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
+};
+
+export type _ReplicaStorageResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_ReplicaStorage'] = ResolversParentTypes['_ReplicaStorage']> = {
+  bytes?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+  id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
+  shareBytes?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+};
+
 export type _SchemaPushVersionResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_SchemaPushVersion'] = ResolversParentTypes['_SchemaPushVersion']> = {
   author?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   pushedAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
@@ -2833,6 +2904,13 @@ export type _TenantJobResolvers<ContextType = RequestContext, ParentType extends
   obstacle?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
   processed?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   progress?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+};
+
+export type _TenantStorageResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_TenantStorage'] = ResolversParentTypes['_TenantStorage']> = {
+  bytes?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  keyspaces?: Resolver<ReadonlyArray<ResolversTypes['_KeyspaceStorage']>, ParentType, ContextType>;
+  name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  replicas?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
 };
 
 export type Resolvers<ContextType = RequestContext> = {
@@ -2925,8 +3003,12 @@ export type Resolvers<ContextType = RequestContext> = {
   Usage?: UsageResolvers<ContextType>;
   UserToken?: UserTokenResolvers<ContextType>;
   WritePlan?: WritePlanResolvers<ContextType>;
+  _ClusterStorage?: _ClusterStorageResolvers<ContextType>;
+  _KeyspaceStorage?: _KeyspaceStorageResolvers<ContextType>;
+  _ReplicaStorage?: _ReplicaStorageResolvers<ContextType>;
   _SchemaPushVersion?: _SchemaPushVersionResolvers<ContextType>;
   _TenantJob?: _TenantJobResolvers<ContextType>;
+  _TenantStorage?: _TenantStorageResolvers<ContextType>;
 };
 
 export type DirectiveResolvers<ContextType = RequestContext> = {

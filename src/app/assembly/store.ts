@@ -160,7 +160,14 @@ function assembleWithTime(time: ClusterTime, options: StoreOptions): AssembledSt
   const identityDeps = { clock, random, log, cluster, repair, owner, graceMs, identity };
   const { admission, watch, loops: identityLoops } = assembleIdentity(identityDeps);
   cluster.replicas.forEach(time.guard);
-  const components = { cluster, directory, repair, indexBuilder, owner };
+  const components = {
+    cluster,
+    directory,
+    repair,
+    indexBuilder,
+    owner,
+    health: service.store.health,
+  };
   const topology =
     options.topology && assembleTopology(deps, { ...components, options: options.topology });
   const loops = [

@@ -1,9 +1,11 @@
 import type { Cluster } from '../../data/metadata/cluster/cluster.ts';
 import type { IndexBuilder } from '../../data/service/indexes/index-builder.ts';
+import type { HealthCheck } from '../../data/service/health/health-check.ts';
 import type { Directory } from '../../data/metadata/keyspaces/directory.ts';
 import { SystemRecords } from '../../data/metadata/system/system-records.ts';
 import type { Deps } from '../../replication/coordinator/deps.ts';
 import { Gossip } from '../../replication/gossip/gossip.ts';
+import { tokenOf } from '../../replication/placement/token.ts';
 import type { Loop } from '../../base/runtime/loop.ts';
 import { releaseAbandonedLeases } from '../../data/topology/abandoned-leases.ts';
 import { TopologyAdministration } from '../../data/topology/administration.ts';
@@ -14,6 +16,7 @@ import {
   Elector,
   type ElectionTiming,
 } from '../../data/topology/leaders/elector.ts';
+import { HotModels } from '../../data/topology/load/hot-models.ts';
 import { LoadMeter } from '../../data/topology/load/load-meter.ts';
 import { legacyLoadRecords, LoadReports } from '../../data/topology/load/load-reports.ts';
 import { RangeBalancer, type RangeSettings } from '../../data/topology/load/range-balancer.ts';
@@ -75,6 +78,7 @@ interface Components {
   readonly directory: Directory;
   readonly repair: AssembledRepair;
   readonly indexBuilder: IndexBuilder;
+  readonly health: Pick<HealthCheck, 'listHotModels'>;
   /** This gateway's id. */
   readonly owner: string;
   readonly options: TopologyOptions;
@@ -146,9 +150,15 @@ function assembleAdministration(
   const progress = new SystemRecords(deps, cluster, progressRecords);
   const legacyRecords = new SystemRecords(deps, cluster, legacyLoadRecords);
   const loadReports = new LoadReports({ clock, gatewayId: owner, gossip, registry, legacyRecords });
-  const sizes = new RangeSizes({ clock, cluster });
+  const splitBytes = settings.splitMegabytes * 1_048_576;
+  const sizes = new RangeSizes({ clock, cluster, splitBytes, start: tokenOf(owner) });
+  const hotModels = new HotModels({ clock, gossip });
+  components.health.listHotModels = () => hotModels.list();
   const meter = new LoadMeter();
-  cluster.onKeyAccess(meter.record);
+  cluster.onKeyAccess((keyspace, key) => {
+    // This runs for every request, so it does not look up copies that are changing.
+    if (keyspace.replicationFactor < cluster.topology.members.length) meter.record(keyspace, key);
+  });
   const shared = { clock, log, cluster, directory, manager, owner, sizes, loadReports };
   const ranges = new RangeAdministration(shared);
   return {
@@ -160,7 +170,7 @@ function assembleAdministration(
     start: () => [
       new MoveProgress({ clock, log, gateway, records: progress }).start(mover, manager),
       registry.start(),
-      new RangeBalancer({ ...shared, ranges, meter, settings }).start(),
+      new RangeBalancer({ ...shared, ranges, meter, hotModels, settings }).start(),
       releaseAbandonedLeases({ ...shared, gossip, mover }),
     ],
   };

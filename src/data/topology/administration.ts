@@ -26,7 +26,13 @@ import { targetPartitioner } from './partitioner-queue.ts';
 import { abandonedRegions, plannedCopies } from './plan-regions.ts';
 import type { Candidate, ClusterState, TopologyRequest } from './plan-request.ts';
 import { estimatePlan, type PlanEstimate } from './plan-estimate.ts';
-import { startChange, cancelChange, setPaused, type TopologyRecord } from './record.ts';
+import {
+  startChange,
+  cancelChange,
+  setPaused,
+  withoutAutomaticChange,
+  type TopologyRecord,
+} from './record.ts';
 import type { TopologyManager } from './topology-manager.ts';
 import type { RangeAdministration, RangeAdmin } from './range-administration.ts';
 import { progressKey, type PlanRecord, type ProgressRecord } from './change-records.ts';
@@ -117,11 +123,15 @@ export class TopologyAdministration {
     };
   }
 
-  /** Starts a planned change. Idempotent while that change is in progress. Throws the same errors as `plan`. */
+  /**
+   * Starts a planned change, which replaces an automatic one. Idempotent while that change is in progress. Throws the
+   * same errors as `plan`.
+   */
   async commit(id: string): Promise<ChangeView> {
     const { manager, plans, clock } = this.#deps;
-    const current = await this.#record();
-    if (current.change?.plan === id) return this.#view(current);
+    const stored = await this.#record();
+    if (stored.change?.plan === id) return this.#view(stored);
+    const current = withoutAutomaticChange(stored);
     const plan = await plans.find(id);
     if (!plan || clock.nowMs() - plan.createdAtMs > planTtlMs)
       throw stalePlanError(
@@ -134,7 +144,8 @@ export class TopologyAdministration {
     const { request } = plan;
     const state = await this.#validate(request);
     checkLossListed(id, plan, lostReplicas(request, state.candidates));
-    const record = await manager.change((latest) => {
+    const record = await manager.change((found) => {
+      const latest = withoutAutomaticChange(found);
       if (!matchesPlan(latest)) return undefined;
       const latestState = { ...state, record: latest };
       const planned = plannedMembers(request, latestState);
@@ -216,7 +227,7 @@ export class TopologyAdministration {
 
   async #validate(request: TopologyRequest): Promise<ClusterState> {
     const { clock, cluster, directory, registry } = this.#deps;
-    const record = await this.#record();
+    const record = withoutAutomaticChange(await this.#record());
     const joining = joiningReplicas(request);
     const keyspaces = await directory.all();
     const inspect = async (replica: GuardedReplica): Promise<Candidate> => {

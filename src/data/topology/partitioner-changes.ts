@@ -8,8 +8,8 @@ import type { PartitionerName } from '../../replication/placement/partitioner.ts
 import { fullRing } from '../../replication/replica/buckets.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { deadlineIn } from '../../base/runtime/deadline.ts';
-import { estimateKeyspaceSize, mapLimited } from './keyspace-sizes.ts';
-import { shortestSeparator } from './load/balancing-policy.ts';
+import { estimateKeyspaceSizes, mapLimited } from './keyspace-sizes.ts';
+import { shortestSeparator } from './load/split-key.ts';
 import {
   dequeue,
   enqueue,
@@ -117,7 +117,9 @@ async function findSplitKeys(
   keyspace: Keyspace,
 ): Promise<readonly string[]> {
   if (keyspace.replicationFactor >= cluster.members.length) return [];
-  const { keys: counts, bytesPerKey } = await estimateKeyspaceSize({ clock, cluster }, keyspace);
+  const [size] = await estimateKeyspaceSizes({ clock, cluster }, [keyspace]);
+  if (!size) throw new Error(`no replica of "${keyspace.name}" returned its size`);
+  const { keys: counts, bytesPerKey } = size;
   const total = counts.reduce((sum, count) => sum + count, 0);
   const wanted = Math.min(maxRangesToHash, Math.ceil((total * bytesPerKey) / splitBytes));
   if (wanted < 2) return [];

@@ -160,7 +160,7 @@ class Tallies {
   add(size: KeyspaceSize, before: Topology, after: Topology): readonly [number, number] {
     const { rules, keys, bytesPerKey } = size;
     const [old, next] = [createPlacement(before, rules), createPlacement(after, rules)];
-    const { partitions } = jointPlacement(old, next);
+    const { partitions } = old.partitions === next.partitions ? old : jointPlacement(old, next);
     const isByRange = old.partitioner === 'RANGE';
     let [copies, moving] = [0, 0];
     for (let partition = 0; partition < partitions; partition += 1) {

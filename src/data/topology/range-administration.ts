@@ -13,9 +13,11 @@ import type { Clock } from '../../base/runtime/clock.ts';
 import { deadlineIn } from '../../base/runtime/deadline.ts';
 import { plural } from '../../base/runtime/plural.ts';
 import { copiesOf } from './copy-changes.ts';
-import { groupByRange, loadOf } from './load/balancing-policy.ts';
+import { groupByRange, holdingsOf, settledLayout } from './holdings.ts';
+import { loadOf } from './load/balancing-policy.ts';
 import type { LoadReports } from './load/load-reports.ts';
 import type { RangeSizes } from './load/range-sizes.ts';
+import { hasSpareMembers } from './load/range-stats.ts';
 import {
   keyspaceId,
   mergeAt,
@@ -29,6 +31,7 @@ import {
 import { changeInProgressMessage } from './plan.ts';
 import { rangeViews, type RangeView } from './range-view.ts';
 import { replaceRanges, type TopologyRecord } from './record.ts';
+import { storageView, type StorageQuery, type StorageView } from './storage-view.ts';
 import type { TopologyManager } from './topology-manager.ts';
 
 export interface RangeDeps {
@@ -40,7 +43,7 @@ export interface RangeDeps {
   readonly loadReports: LoadReports;
 }
 
-const maxSizeAgeMs = 60_000;
+const maxListedTenants = 1_000;
 const pingTimeoutMs = 2_000;
 
 /** Identifies a keyspace by its tenant's storage name and its own name. */
@@ -64,17 +67,30 @@ export class RangeAdministration {
       ? [await this.#require(name)]
       : (await directory.all()).filter((keyspace) => cluster.partitionerOf(keyspace) === 'RANGE');
     const samples = await loadReports.collect().catch(() => undefined);
-    const measured = keyspaces.map(async (keyspace) => {
-      const rangeSizes = await sizes.of(keyspace, maxSizeAgeMs).catch(() => undefined);
-      const views = rangeViews(cluster.topology, keyspace);
-      const loads = samples && groupByRange(samples.get(keyspaceId(keyspace)) ?? [], views);
-      return views.map((view, index) => ({
-        ...view,
-        bytes: rangeSizes?.get(view.from)?.bytes,
-        requestsPerSecond: loads && loadOf({ samples: loads[index] ?? [] }),
-      }));
+    const measured = await sizes.of(keyspaces);
+    const { topology } = cluster;
+    return [...holdingsOf(settledLayout(topology), measured).keyspaces].flatMap(([id, held]) => {
+      const views = rangeViews(topology, held.keyspace);
+      const bytesFrom = new Map(held.ranges.map(({ from, bytes }) => [from, bytes]));
+      const isMetered = samples && hasSpareMembers(topology, held.keyspace);
+      const loads = isMetered ? groupByRange(samples.get(id) ?? [], views) : undefined;
+      return views.map((view, index) => {
+        // While a change splits or merges a range, its parts have no sizes.
+        const bytes = views.length === held.ranges.length ? bytesFrom.get(view.from) : undefined;
+        const requestsPerSecond = loads && loadOf({ samples: loads[index] ?? [] });
+        return { ...view, bytes: bytes && Math.round(bytes), requestsPerSecond };
+      });
     });
-    return (await Promise.all(measured)).flat();
+  }
+
+  /** Returns how full the members are, and where the tenants' data is. Rejects if the directory is unreadable. */
+  async storage(query: StorageQuery): Promise<StorageView> {
+    const { cluster, directory, sizes } = this.#deps;
+    const { first } = query;
+    if (first < 0 || first > maxListedTenants)
+      throw badInput(`"first" must be from 0 to ${maxListedTenants}; got ${first}.`, 'first');
+    const measured = await sizes.of(await directory.all());
+    return storageView(holdingsOf(settledLayout(cluster.topology), measured), query);
   }
 
   /** Splits a range in two. No data moves. */
@@ -91,7 +107,7 @@ export class RangeAdministration {
 
   /**
    * Moves a range to the replicas `to`. If they are fewer than the replication factor, the rest are chosen to minimize
-   * copying.
+   * copying. The range then never moves automatically.
    */
   async move(
     name: KeyspaceName,

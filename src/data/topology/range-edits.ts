@@ -4,14 +4,14 @@ import { compareKeys } from '../../replication/placement/key-order.ts';
 import type { KeyRange } from '../../replication/placement/key-range.ts';
 import type { Topology } from '../../replication/placement/membership.ts';
 import { createPlacement, rangesOf } from '../../replication/placement/preference-list.ts';
-import type { Token } from '../../replication/placement/token.ts';
+import { tokenOf, type Token } from '../../replication/placement/token.ts';
 import { shortHash } from './plan.ts';
 import { startChange, replaceRanges, topologyOf, type TopologyRecord } from './record.ts';
 
 /** Maximum ranges per keyspace. */
 export const maxRanges = 1_000;
 /** Limits the size of the topology record, which every gateway reads twice a second. */
-const maxRangeListBytes = 1_048_576;
+export const maxRangeListBytes = 1_048_576;
 
 export type RangedKeyspace = Pick<
   Keyspace,
@@ -57,8 +57,13 @@ export function splitAt(
     );
   const next = ranges.findIndex(({ from }) => compareKeys(from, at) > 0);
   const index = next < 0 ? ranges.length : next;
-  const point = ranges[index - 1]?.point ?? 0;
-  const half: KeyRange = { from: at, point, ...(isAutomatic ? { isAutomatic } : {}) };
+  const { point = 0, placedBy } = ranges[index - 1] ?? {};
+  const half = {
+    from: at,
+    point,
+    ...(isAutomatic && { isAutomatic }),
+    ...(placedBy && { placedBy }),
+  };
   return ranges.toSpliced(index, 0, half);
 }
 
@@ -76,10 +81,28 @@ export function moveTo(
   ranges: readonly KeyRange[],
   from: string,
   point: Token,
+  placedBy: KeyRange['placedBy'] = 'operator',
 ): readonly KeyRange[] {
-  const rangeIndex = indexOfRange(ranges, from, 'from');
-  if (ranges[rangeIndex]?.point === point) return ranges;
-  return ranges.map((range, index) => (index === rangeIndex ? { ...range, point } : range));
+  const index = indexOfRange(ranges, from, 'from');
+  const range = ranges[index];
+  if (range?.point === point && range.placedBy === placedBy) return ranges;
+  return ranges.with(index, { ...range, from, point, placedBy });
+}
+
+/** Returns a test for the ranges that an operator has placed, which never move automatically. */
+export function pinsOf(
+  { hasHome, partitioner, splitKeys, tenant }: RangedKeyspace,
+  ranges: readonly KeyRange[],
+): (range: KeyRange) => boolean {
+  // Earlier releases left no mark, but only an operator could give a manual range another point than an initial one.
+  const unmarked = hasHome || partitioner !== 'RANGE' ? [] : ranges;
+  const moved = new Set(
+    unmarked.flatMap(({ point, isAutomatic, placedBy }) =>
+      (isAutomatic ?? placedBy) ? [] : point,
+    ),
+  );
+  if (moved.size > 0) for (const name of ['', tenant, ...splitKeys]) moved.delete(tokenOf(name));
+  return ({ point, placedBy }) => (placedBy ? placedBy === 'operator' : moved.has(point));
 }
 
 /** Returns the index of the range that starts at `key`. Throws BAD_USER_INPUT if there is none. */

@@ -17,6 +17,7 @@ const rangeSchema = z.object({
   from: z.string(),
   point: z.int(),
   isAutomatic: z.literal(true).optional(),
+  placedBy: z.enum(['operator', 'balancer']).optional(),
 });
 const rangesSchema = z.record(z.string(), z.array(rangeSchema)).optional();
 

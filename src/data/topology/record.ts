@@ -114,6 +114,27 @@ export function cancelChange(record: TopologyRecord): TopologyRecord | undefined
   return { epoch: epoch + 1, partitions, ...layoutOf(change), change: reversed };
 }
 
+/** The mark is in the plan's id, which gateways of every release preserve and show. */
+const automaticPrefix = 'auto-';
+
+/** Marks the change in progress, if any, as the balancer's. */
+export function markAutomatic(record: TopologyRecord): TopologyRecord {
+  const { change } = record;
+  return change
+    ? { ...record, change: { ...change, plan: automaticPrefix + change.plan } }
+    : record;
+}
+
+/**
+ * Drops an automatic change, and keeps the side of it that has every acknowledged write. The result may only be used to
+ * start a change of members, whose NEW stage hands over the rows that are left on the other side.
+ */
+export function withoutAutomaticChange(record: TopologyRecord): TopologyRecord {
+  const { change, ...rest } = record;
+  if (!change?.plan.startsWith(automaticPrefix)) return record;
+  return change.stage === 'NEW' ? { ...rest, ranges: change.ranges } : rest;
+}
+
 /** Returns undefined if no change is in progress or it is already in that state. */
 export function setPaused(record: TopologyRecord, isPaused: boolean): TopologyRecord | undefined {
   const { change } = record;

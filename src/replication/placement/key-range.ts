@@ -10,6 +10,8 @@ export interface KeyRange {
   readonly point: Token;
   /** Set if the range was split off automatically for size or load, and may be merged back. */
   readonly isAutomatic?: true | undefined;
+  /** Who chose the point, if the range or the one that it was split from has moved. */
+  readonly placedBy?: 'operator' | 'balancer' | undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Member } from './membership.ts';
 import { listWithCopies } from './preference-list.ts';
 import { totalCopies, type CopyCounts } from './regions.ts';
-import { createRing, membersClockwise } from './ring.ts';
+import { createRing, firstAtOrAfter, membersClockwise, type Ring } from './ring.ts';
 import type { Token } from './token.ts';
 
 /** The maximum number of ring positions to sample. More would rarely find another replica set. */
@@ -14,6 +14,8 @@ export interface RingPosition {
 
 /** Positions by copy counts. They are needed for every busy range, and are slow to compute with 64 members. */
 const positionCache = new WeakMap<readonly Member[], Map<string, readonly RingPosition[]>>();
+/** The primaries that follow each virtual node, by copy counts. */
+const primariesCache = new WeakMap<Ring, Map<string, (readonly string[] | undefined)[]>>();
 
 /**
  * Returns the ring position whose primaries `rate` scores highest. `rate` returns undefined to exclude a position; the
@@ -46,16 +48,35 @@ export function ringPositions(
 }
 
 function computePositions(members: readonly Member[], copies: CopyCounts): readonly RingPosition[] {
-  const ring = createRing(members);
-  const stride = Math.ceil(ring.vnodes.length / maxPoints);
+  const { vnodes } = createRing(members);
+  const primariesAt = primariesByPoint(members, copies);
+  const stride = Math.ceil(vnodes.length / maxPoints);
   const positions = new Map<string, RingPosition>();
-  for (let index = 0; index < ring.vnodes.length; index += stride) {
-    const point = ring.vnodes[index]?.token ?? 0;
-    const primaries = listWithCopies(membersClockwise(ring, point), copies)
-      .slice(0, totalCopies(copies))
-      .map(({ replica }) => replica);
+  for (let index = 0; index < vnodes.length; index += stride) {
+    const point = vnodes[index]?.token ?? 0;
+    const primaries = primariesAt(point);
     const name = primaries.join('\0');
     if (!positions.has(name)) positions.set(name, { primaries, point });
   }
   return [...positions.values()];
+}
+
+/** Returns a lookup of the primaries at any point. It is far cheaper than a `Placement` for each of many keyspaces. */
+export function primariesByPoint(
+  members: readonly Member[],
+  copies: CopyCounts,
+): (point: Token) => readonly string[] {
+  const ring = createRing(members);
+  const cache = primariesCache.get(ring) ?? new Map<string, (readonly string[] | undefined)[]>();
+  primariesCache.set(ring, cache);
+  const name = JSON.stringify(copies);
+  const byVnode = cache.get(name) ?? Array.from(ring.vnodes, () => undefined);
+  cache.set(name, byVnode);
+  return (point) =>
+    (byVnode[firstAtOrAfter(ring.vnodes, point)] ??= listWithCopies(
+      membersClockwise(ring, point),
+      copies,
+    )
+      .slice(0, totalCopies(copies))
+      .map(({ replica }) => replica));
 }

@@ -70,7 +70,8 @@ export function membersClockwise(ring: Ring, token: Token): readonly Member[] {
   return [...visited];
 }
 
-function firstAtOrAfter(vnodes: readonly Vnode[], token: Token): number {
+/** Returns the index of the first virtual node at or after `token`, or their number if there is none. */
+export function firstAtOrAfter(vnodes: readonly Vnode[], token: Token): number {
   let low = 0;
   let high = vnodes.length;
   while (low < high) {

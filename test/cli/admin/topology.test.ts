@@ -47,6 +47,12 @@ const topology = {
     list: async (name) => (calls.push(name), ranges),
     split: async (...args) => (calls.push(args), ranges),
     merge: async (...args) => (calls.push(args), ranges),
+    storage: async (query) => {
+      calls.push(query);
+      const replicas = [{ id: 'a', bytes: 6e6, shareBytes: 5e6 }];
+      const tenants = [{ name: 'demo', bytes: 5e6, replicas: ['a', 'b'], keyspaces: [] }];
+      return { replicas, tenants, tenantCount: 3, isComplete: true };
+    },
     move: async (...args) => (calls.push(args), [{ ...ranges[1], movingTo: ['b'] }]),
   },
 };
@@ -90,6 +96,14 @@ test('plan prints the data to move, warnings and the commit command', async () =
   expect(output).toContain('Estimated time: 3 min, up to about 6 min. The cluster continues');
   expect(output).toContain('! Much moves.\n');
   expect(output).toMatch(/\n {2}quorate topology commit 7c1e5a20\n$/);
+});
+
+test('sizes prints the replicas and the largest tenants', async () => {
+  const [code, output] = await run('sizes --tenant de');
+  expect([code, calls]).toEqual([0, [{ search: 'de', first: 20 }]]);
+  expect(output).toMatch(
+    /^REPLICA .*\na +5\.7 MiB +120%\n\nTENANT .*\ndemo +4\.8 MiB +a,b\n… and 2 more\n$/,
+  );
 });
 
 test('reports a rejection with its message and code', async () => {

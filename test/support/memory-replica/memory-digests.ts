@@ -62,16 +62,16 @@ export function sampleRows(
   requests: readonly SampleRequest[],
 ): readonly RowSample[] {
   const byKeyspace = Map.groupBy(all, ({ ref }) => `${ref.tenant}\0${ref.storageName}`);
-  return requests.map(({ tenant, storageName, limit, listsKeys }) => {
+  return requests.map(({ tenant, storageName, start, limit, listsKeys }) => {
     const sorted = (byKeyspace.get(`${tenant}\0${storageName}`) ?? [])
-      .map(({ ref, cell }) => ({ key: ref.key, token: tokenOf(ref.key), cell }))
-      .sort((a, b) => a.token - b.token);
+      .map(({ ref, cell }) => ({ key: ref.key, distance: (tokenOf(ref.key) - start) >>> 0, cell }))
+      .sort((a, b) => a.distance - b.distance);
     const rows = sorted
       .slice(0, limit)
       .filter(({ cell }) => cell.context.size > 0)
       .map(({ key, cell }) => [key, Buffer.byteLength(key) + storedBytes(cell)] as const);
     return {
-      endToken: sorted[limit]?.token ?? RING_SIZE,
+      span: sorted[limit]?.distance ?? RING_SIZE,
       count: rows.length,
       bytes: rows.reduce((sum, [, bytes]) => sum + bytes, 0),
       rows: listsKeys ? rows : [],

@@ -36,6 +36,10 @@ export const topologyResolvers: Pick<
     health: ({ checkHealth }) => checkHealth(),
     activity: (_cluster, _args, context) => activityOf(context),
     leaders: (_cluster, _args, context) => runWithAdvice(context, ({ leaders }) => leaders.view()),
+    storage: (_cluster, { search, first }, context) =>
+      runWithAdvice(context, ({ ranges }) =>
+        ranges.storage({ search: orUndefined(search) ?? '', first: orUndefined(first) ?? 20 }),
+      ),
     ranges: (_cluster, { keyspace, tenant }, context) =>
       runWithAdvice(context, async ({ ranges }) =>
         ranges.list(

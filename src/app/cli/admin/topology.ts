@@ -13,6 +13,7 @@ import {
   type PlanData,
 } from './topology-format.ts';
 import { rangeActions } from './topology-ranges.ts';
+import { sizesAction } from './topology-sizes.ts';
 
 export function topologyCommand(
   flags: Flags,
@@ -24,6 +25,7 @@ export function topologyCommand(
     const action = rangeActions[verb as keyof typeof rangeActions](flags, id, key);
     return runAction(action, flags, ctx);
   }
+  if (verb === 'sizes') return runAction(sizesAction(flags), flags, ctx);
   if (verb === 'watch') return watchChange(flags, ctx);
   return runAction(actions[verb as keyof typeof actions](id ?? '', flags), flags, ctx);
 }

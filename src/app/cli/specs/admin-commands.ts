@@ -153,6 +153,7 @@ export const adminCommands = {
       pause: 'Pause the current change',
       resume: 'Resume a paused change',
       cancel: 'Cancel the current change and return to the previous topology',
+      sizes: 'Show how full each replica is, and where the largest tenants are',
       'ranges [KEYSPACE]': 'List key ranges',
       'split KEYSPACE KEY': 'Start a new range at KEY, without moving data',
       'merge KEYSPACE KEY': 'Merge the range that starts at KEY into the previous range',
@@ -171,7 +172,7 @@ export const adminCommands = {
       to: { value: 'A,B', help: 'move: Replicas to move the range to' },
       tenant: {
         value: 'TENANT',
-        help: 'Tenant that owns the keyspace',
+        help: 'Tenant that owns the keyspace. For sizes, a part of the names to list',
         default: "the API key's tenant",
       },
       key: {

@@ -64,3 +64,11 @@ export interface ReplicaCondition {
   /** Set for a restored copy under repair, which stores writes but cannot be the first to take one. */
   readonly cannotMint?: boolean | undefined;
 }
+
+/** A model whose last range has been hot for several minutes. */
+export interface HotModel {
+  /** The tenant's stored name. */
+  readonly tenant: string;
+  readonly name: string;
+  readonly perSecond: number;
+}

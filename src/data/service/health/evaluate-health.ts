@@ -4,6 +4,7 @@ import { adviceFor } from './advice.ts';
 import { availabilityOf, unmetRequirements, type PendingClaim } from './availability.ts';
 import type {
   ClusterHealth,
+  HotModel,
   KeyAvailability,
   LevelAvailability,
   NextFailure,
@@ -12,7 +13,13 @@ import type {
   StuckJob,
 } from '../../metadata/cluster/cluster-health.ts';
 import { requirementsOf, type Requirement } from './requirements.ts';
-import { jobAdvice, jobHeadline, pushHeadline, schemaAdvice } from './schema-advice.ts';
+import {
+  hotModelAdvice,
+  jobAdvice,
+  jobHeadline,
+  pushHeadline,
+  schemaAdvice,
+} from './schema-advice.ts';
 import { anyOf, describeFailures, hasProblem, headlineOf } from './wording.ts';
 
 export interface HealthInput {
@@ -29,6 +36,7 @@ export interface HealthInput {
   readonly claim?: PendingClaim | undefined;
   readonly pushes?: readonly PushCondition[];
   readonly stuckJobs?: readonly StuckJob[];
+  readonly hotModels?: readonly HotModel[];
 }
 
 interface Evaluation {
@@ -74,6 +82,7 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
       ...adviceFor({ topology, members, spares, hasSystemQuorum }),
       ...schemaAdvice(pushes, keyspaces),
       ...jobAdvice(stuckJobs),
+      ...hotModelAdvice(input.hotModels ?? []),
     ],
   };
 }

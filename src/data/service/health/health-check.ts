@@ -8,6 +8,7 @@ import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import { keyspaceDefaults, type Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type {
   ClusterHealth,
+  HotModel,
   PushCondition,
   ReplicaCondition,
   StuckJob,
@@ -34,12 +35,15 @@ export class HealthCheck {
   #keyspaces: readonly Keyspace[] = [];
   #pushes: readonly PushCondition[] = [];
   #stuckJobs: readonly StuckJob[] = [];
+  #hotModels: readonly HotModel[] = [];
   #listedMs = -Infinity;
   #listing: Promise<void> | undefined;
   /** Set where pushed schemas are opened, which is after the store has been assembled. */
   listPushes = (): Promise<readonly PushCondition[]> => Promise.resolve([]);
   /** Set where cascades are started. */
   listStuckJobs = (): Promise<readonly StuckJob[]> => Promise.resolve([]);
+  /** Set where the balancer is assembled. */
+  listHotModels = (): Promise<readonly HotModel[]> => Promise.resolve([]);
 
   constructor(deps: HealthDeps) {
     this.#deps = deps;
@@ -60,6 +64,9 @@ export class HealthCheck {
     const work = Promise.allSettled([
       this.listPushes().then((found) => (this.#pushes = found)),
       this.listStuckJobs().then((found) => (this.#stuckJobs = found)),
+      // It waits for every replica that it asks, so the last list stays while one has a problem.
+      cluster.members.every(({ state }) => state === 'UP') &&
+        this.listHotModels().then((found) => (this.#hotModels = found)),
     ]);
     const refreshed = Promise.all([...pings, this.#list(), work]);
     await withTimeout(coordinator.clock, refreshed, refreshWaitMs);
@@ -70,6 +77,7 @@ export class HealthCheck {
       replicas: replicas.map(conditionOf),
       pushes: this.#pushes,
       stuckJobs: this.#stuckJobs,
+      hotModels: this.#hotModels,
       keyspaces: this.#keyspaces.length > 0 ? this.#keyspaces : [this.#defaultKeyspace()],
       systemKeyspaces: systemKeyspaces.filter(
         ({ replicationFactor }) => replicationFactor !== Infinity,

@@ -30,26 +30,41 @@ interface ReplicaSet {
   readonly regions: RegionQuorums | undefined;
 }
 
+/** Without a placement, the gateway cannot serve the keyspace, so no requirement can be met. */
+const noReplicas = new Map<string, ReplicaSet>([['', { targets: [], regions: undefined }]]);
+
+/** Kept between checks, because each keyspace with ranges has its own placement. */
+const servingPlacements = new WeakMap<Topology, (keyspace: Keyspace) => Placement>();
+
 export const levelNames = Object.keys(levels) as readonly LevelName[];
 export const sides: readonly Side[] = ['read', 'write'];
 
 /**
  * Returns the requirements of every level that the keyspaces accept, from the same placements and plans that requests
- * use. `region` is the gateway's. Keyspaces with equal settings are evaluated once.
+ * use. `region` is the gateway's. Keyspaces with equal settings are evaluated once for each set of replicas.
  */
 export function requirementsOf(
   keyspaces: readonly Keyspace[],
   { topology, region }: { readonly topology: Topology; readonly region?: string | undefined },
 ): readonly Requirement[] {
-  const { serving } = placementsOf(topology);
+  const serving = servingPlacements.get(topology) ?? placementsOf(topology).serving;
+  servingPlacements.set(topology, serving);
   const seen = new Map<Placement | undefined, Set<string>>();
+  const seenSets = new Set<string>();
   return keyspaces.flatMap((keyspace) => {
     const placement = topology.epoch === 0 ? undefined : unlessRejected(() => serving(keyspace));
     const signatures = seen.get(placement) ?? new Set();
     const signature = signatureOf(keyspace);
     if (signatures.has(signature)) return [];
     seen.set(placement, signatures.add(signature));
-    return keyspaceRequirements(keyspace, placement, region);
+    const all = placement ? replicaSetsOf(placement, region) : noReplicas;
+    const sets = [...all].flatMap(([id, set]) => {
+      const name = `${signature} ${placement?.replicationFactor} ${id}`;
+      if (seenSets.has(name)) return [];
+      seenSets.add(name);
+      return set;
+    });
+    return sets.length === 0 ? [] : keyspaceRequirements(keyspace, placement, sets, region);
   });
 }
 
@@ -59,13 +74,12 @@ function signatureOf(keyspace: Keyspace): string {
   return [replicationFactor, conflicts, minimumReadLevel, minimumWriteLevel, ...defaults].join();
 }
 
-/** Without a placement, the gateway cannot serve the keyspace, so no requirement can be met. */
 function keyspaceRequirements(
   keyspace: Keyspace,
   placement: Placement | undefined,
+  sets: readonly ReplicaSet[],
   region: string | undefined,
 ): readonly Requirement[] {
-  const sets = placement ? replicaSetsOf(placement, region) : [{ targets: [], regions: undefined }];
   const replicationFactor = Math.min(keyspace.replicationFactor, placement?.replicationFactor ?? 1);
   return sides.flatMap((side) =>
     levelNames.flatMap((level) => {
@@ -102,7 +116,10 @@ function callOf({ conflicts }: Keyspace, level: LevelName, side: Side): Requirem
   return policies[conflicts].mintsDots ? 'mint' : 'store';
 }
 
-function replicaSetsOf(placement: Placement, home: string | undefined): readonly ReplicaSet[] {
+function replicaSetsOf(
+  placement: Placement,
+  home: string | undefined,
+): ReadonlyMap<string, ReplicaSet> {
   const sets = new Map<string, ReplicaSet>();
   for (let partition = 0; partition < placement.partitions; partition += 1) {
     const primaries = placement.preferenceList(partition).filter(({ role }) => role === 'primary');
@@ -111,7 +128,7 @@ function replicaSetsOf(placement: Placement, home: string | undefined): readonly
     const regions = layouts && regionQuorumsOf(layouts, home);
     sets.set(regions ? layoutIdOf(regions) : targets.join('\0'), { targets, regions });
   }
-  return [...sets.values()];
+  return sets;
 }
 
 /** Placement throws RangeError for a keyspace with more copies than this gateway's topology has members. */

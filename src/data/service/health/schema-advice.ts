@@ -3,6 +3,7 @@ import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { hasUnfixedFields, needsPreparation } from '../../metadata/keyspaces/fixed-fields.ts';
 import type {
   HealthAdvice,
+  HotModel,
   PushCondition,
   StuckJob,
 } from '../../metadata/cluster/cluster-health.ts';
@@ -31,6 +32,14 @@ export function jobAdvice(jobs: readonly StuckJob[]): readonly HealthAdvice[] {
       `The job "${description}" of ${labelOf(tenant)} is stuck, and is being retried. ${obstacle}`,
   );
   return limited(texts, 'stuck job', 'stuck jobs');
+}
+
+export function hotModelAdvice(models: readonly HotModel[]): readonly HealthAdvice[] {
+  const texts = models.map(
+    ({ tenant, name, perSecond }) =>
+      `The last range of model ${name} of ${labelOf(tenant)} stays hot, with about ${Math.round(perSecond)} requests per second. IDs that sort by time send every new record there, so splitting does not help. Push the schema with @model(partitioner: CONSISTENT_HASH), or move the records to a new model with @model(partitionBy: "FIELD").`,
+  );
+  return limited(texts, 'hot model', 'hot models');
 }
 
 /** Lists the tenants whose keyspaces do not match their published schemas. */

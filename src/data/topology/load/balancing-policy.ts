@@ -1,12 +1,13 @@
-import { compareKeys } from '../../../replication/placement/key-order.ts';
-import { partitionByKeys } from '../../../replication/placement/key-range.ts';
 import { maxRanges } from '../range-edits.ts';
 import type { LoadSample } from './load-reports.ts';
+import { bestSplit, lighterShare, type WeightedKey } from './split-key.ts';
 
 export interface RangeStats {
   /** The range's start key. */
   readonly from: string;
   readonly isAutomatic: boolean;
+  /** Set if an operator chose its replicas. */
+  readonly isPinned: boolean;
   readonly replicas: readonly string[];
   /** Size of keys and values; undefined if not measured yet. */
   readonly bytes: number | undefined;
@@ -23,6 +24,10 @@ export interface RangeStats {
 export interface RangeLimits {
   readonly splitBytes: number;
   readonly splitPerSecond: number;
+  /** Set for a model with `partitionBy`. */
+  readonly isPartitioned: boolean;
+  /** Returns false if the member has no room for the bytes, or if no data may move now. */
+  readonly mayReceive: (member: string, bytes: number) => boolean;
   /** Requests per second across all ranges, for every member. */
   readonly replicaLoads: ReadonlyMap<string, number>;
   /** Returns the replica sets of size `copies` that the ring and the zones allow. */
@@ -43,7 +48,7 @@ export type RangeAction =
 /** Each half of a split must receive at least this share of the load, since splitting cannot divide one hot key. */
 const minSplitShare = 0.25;
 /** The remaining ranges are reserved for manual splits. */
-const maxAutomaticRanges = 0.9 * maxRanges;
+export const maxAutomaticRanges = 0.9 * maxRanges;
 /** Fewer samples say too little about the key distribution. */
 const minSamples = 24;
 /** Adjacent ranges are merged below this fraction of the split thresholds. */
@@ -60,7 +65,7 @@ const moveMargin = 1.5;
  * whose new load always falls after the split key.
  *
  * Ranges do not flap: a merged range is below a quarter of the split thresholds, measured by its hourly peak, and a
- * move always lowers the load of the busier replica.
+ * move always lowers the load of the busier replica. Neither fills a replica enough to cause a move by size.
  */
 export function planRangeActions(
   ranges: readonly RangeStats[],
@@ -80,10 +85,17 @@ export function loadOf({ samples }: Pick<RangeStats, 'samples'>): number {
   return samples.reduce((sum, { perSecond }) => sum + perSecond, 0);
 }
 
+/** Returns true if the load is above `perSecond`, and on enough keys that hashing them would spread it. */
+export function hasHotKeys({ samples }: Pick<RangeStats, 'samples'>, perSecond: number): boolean {
+  return (
+    loadOf({ samples }) > perSecond && new Set(samples.map(({ key }) => key)).size >= minSamples
+  );
+}
+
 function planSplit(range: RangeStats, limits: RangeLimits): RangeAction | undefined {
   if (loadOf(range) > limits.splitPerSecond) {
-    const at = findSplitKey(range);
-    if (at !== undefined && dividesLoad(range.earlier ?? [], at))
+    const at = findSplitKey(range, limits);
+    if (at !== undefined && lighterShare(weighted(range.earlier ?? []), at) >= minSplitShare)
       return { act: 'split', at, why: 'load' };
   }
   const { bytes = 0, middle } = range;
@@ -92,32 +104,25 @@ function planSplit(range: RangeStats, limits: RangeLimits): RangeAction | undefi
 }
 
 /** Returns the key that divides the load most evenly, or undefined if no key divides it well enough. */
-function findSplitKey({ samples }: RangeStats): string | undefined {
+function findSplitKey({ samples }: RangeStats, limits: RangeLimits): string | undefined {
   if (samples.length < minSamples) return undefined;
-  const total = loadOf({ samples });
-  let before = 0;
-  let best: { readonly key: string; readonly smallerShare: number } | undefined;
-  for (const [index, { key, perSecond }] of samples.entries()) {
-    const smallerShare = Math.min(before, total - before) / total;
-    const last = samples[index - 1]?.key ?? key;
-    if (last !== key && smallerShare >= Math.max(minSplitShare, best?.smallerShare ?? 0))
-      best = { key: shortestSeparator(last, key), smallerShare };
-    before += perSecond;
-  }
-  return best?.key;
+  const maxValueWeight = limits.isPartitioned ? limits.splitPerSecond : undefined;
+  const split = bestSplit(weighted(samples), { maxValueWeight, hasLists: true });
+  return split && split.share >= minSplitShare ? split.at : undefined;
 }
 
-function dividesLoad(samples: readonly LoadSample[], at: string): boolean {
-  const total = loadOf({ samples });
-  const before = loadOf({ samples: samples.filter(({ key }) => compareKeys(key, at) < 0) });
-  return total > 0 && Math.min(before, total - before) >= minSplitShare * total;
+function weighted(samples: readonly LoadSample[]): readonly WeightedKey[] {
+  return samples.map(({ key, perSecond }) => ({ key, weight: perSecond }));
 }
 
 /** Finds two adjacent ranges that are small and have been idle for an hour. Manual splits are never merged. */
 function planMerge(ranges: readonly RangeStats[], limits: RangeLimits): RangeAction | undefined {
   const second = ranges.find((range, index) => {
     const before = ranges[index - 1];
-    if (!before || !range.isAutomatic) return false;
+    if (!before || !range.isAutomatic || range.isPinned !== before.isPinned) return false;
+    const joining = before.replicas.filter((id) => !range.replicas.includes(id));
+    if (joining.some((id) => range.isPinned || !limits.mayReceive(id, range.bytes ?? 0)))
+      return false;
     const bytes = sumOrInfinity(before.bytes, range.bytes);
     const peak = sumOrInfinity(before.peak, range.peak);
     return (
@@ -131,10 +136,12 @@ function sumOrInfinity(a: number | undefined, b: number | undefined): number {
   return a === undefined || b === undefined ? Infinity : a + b;
 }
 
-/** Finds the busiest range that less loaded replicas could take over. Only automatically created ranges are moved. */
+/** Finds the busiest range that less loaded replicas could take over. It must have been busy a minute ago too. */
 function planMove(ranges: readonly RangeStats[], limits: RangeLimits): RangeAction | undefined {
+  const isBusy = (samples: readonly LoadSample[] = []): boolean =>
+    loadOf({ samples }) >= moveThreshold * limits.splitPerSecond;
   const busy = ranges
-    .filter((range) => range.isAutomatic && loadOf(range) >= moveThreshold * limits.splitPerSecond)
+    .filter(({ isPinned, samples, earlier }) => !isPinned && isBusy(samples) && isBusy(earlier))
     .toSorted((a, b) => loadOf(b) - loadOf(a));
   for (const range of busy) {
     const to = findMoveTarget(range, limits);
@@ -146,17 +153,20 @@ function planMove(ranges: readonly RangeStats[], limits: RangeLimits): RangeActi
 /** Returns the replica set that relieves the range's current replicas most, or undefined if none helps. */
 function findMoveTarget(
   range: RangeStats,
-  { replicaLoads, replicaSetsOf }: RangeLimits,
+  { replicaLoads, replicaSetsOf, mayReceive }: RangeLimits,
 ): readonly string[] | undefined {
-  const { replicas } = range;
+  const { replicas, bytes = 0 } = range;
   const loadsOf = (ids: readonly string[]) =>
     ids.map((id) => replicaLoads.get(id) ?? 0).toSorted((a, b) => a - b);
   const moved = moveMargin * loadOf(range);
-  const others = [...replicaLoads.keys()].filter((id) => !replicas.includes(id));
+  const others = [...replicaLoads.keys()].filter(
+    (id) => !replicas.includes(id) && mayReceive(id, bytes),
+  );
   // There are many candidate sets, so first check that the least busy replica could relieve the busiest.
   if ((loadsOf(others)[0] ?? Infinity) + moved >= (loadsOf(replicas).at(-1) ?? 0)) return undefined;
   let best: { readonly to: readonly string[]; readonly relief: number } | undefined;
   for (const to of replicaSetsOf(replicas.length)) {
+    if (!to.every((id) => replicas.includes(id) || others.includes(id))) continue;
     const joining = loadsOf(to.filter((id) => !replicas.includes(id)));
     const leaving = loadsOf(replicas.filter((id) => !to.includes(id)));
     // Each new replica must stay clearly below the former load of the one it replaces.
@@ -165,26 +175,4 @@ function findMoveTarget(
     if (reliefs.every((value) => value > 0) && relief > (best?.relief ?? 0)) best = { to, relief };
   }
   return best?.to;
-}
-
-/** Returns each range's samples, in key order. */
-export function groupByRange(
-  samples: readonly LoadSample[],
-  ranges: readonly { readonly from: string }[],
-): readonly (readonly LoadSample[])[] {
-  const { partitionOf } = partitionByKeys(ranges.slice(1).map(({ from }) => from));
-  const groups = ranges.map((): LoadSample[] => []);
-  for (const sample of samples.toSorted((a, b) => compareKeys(a.key, b.key)))
-    groups[partitionOf(sample.key)]?.push(sample);
-  return groups;
-}
-
-/** Returns the shortest prefix of `key` that sorts after `before`, which keeps the range list small. */
-export function shortestSeparator(before: string, key: string): string {
-  let text = '';
-  for (const char of key) {
-    text += char;
-    if (compareKeys(text, before) > 0) return text;
-  }
-  return key;
 }

@@ -1,7 +1,7 @@
 import type { LoadSample } from './load-reports.ts';
 
 /** Load samples by keyspace id. */
-type KeyspaceLoads = ReadonlyMap<string, readonly LoadSample[]>;
+export type KeyspaceLoads = ReadonlyMap<string, readonly LoadSample[]>;
 
 /** Longer than the lifetime of a load report, so that one report is not mistaken for sustained load. */
 const lookbackMs = 60_000;

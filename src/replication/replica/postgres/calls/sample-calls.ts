@@ -6,7 +6,7 @@ import { sampleSizes } from '../statements/sample-statement.ts';
 export function sampleKind(
   requests: readonly SampleRequest[],
 ): CallKind<undefined, readonly RowSample[]> {
-  const columns = ['tenant', 'storageName', 'limit', 'listsKeys'] as const;
+  const columns = ['tenant', 'storageName', 'start', 'limit', 'listsKeys'] as const;
   return alone({
     name: 'sample_sizes',
     statement: sampleSizes,
@@ -14,8 +14,8 @@ export function sampleKind(
     reply: (rows) =>
       rows
         .toSorted(([a], [b]) => Number(a) - Number(b))
-        .map(([, endToken, count, bytes, listed]) => ({
-          endToken: Number(endToken ?? RING_SIZE),
+        .map(([, span, count, bytes, listed]) => ({
+          span: Number(span ?? RING_SIZE),
           count: Number(count),
           bytes: Number(bytes),
           rows: JSON.parse((listed as string | null) ?? '[]') as RowSample['rows'],
