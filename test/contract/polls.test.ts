@@ -68,6 +68,23 @@ describe.each([
     expect((await poll(position)).changes).toEqual([]);
   });
 
+  test('returns only the partitions that it names, in the keyspaces that name any', async () => {
+    const start = await head();
+    for (const storageName of ['plain', 'indexed', 'other'])
+      for (const key of ['0000000a-1', '0000000b-1', '0000000c-1']) await store(storageName, key);
+    const { changes } = await poll(start, {
+      keyspaces: [
+        keyspaces[0],
+        { ...keyspaces[1], prefixes: new Set(['0000000a-', '0000000c-']) },
+        { storageName: 'unread', needsCells: false, prefixes: new Set() },
+      ],
+    });
+    expect(changes.map(({ storageName, key, cell }) => [storageName, key, !!cell]).sort()).toEqual([
+      ...['a', 'c'].map((name) => ['indexed', `0000000${name}-1`, true]),
+      ...['a', 'b', 'c'].map((name) => ['plain', `0000000${name}-1`, false]),
+    ]);
+  });
+
   test('omits the cells beyond its byte limit, but never a key', async () => {
     const start = await head();
     for (const key of ['e', 'f', 'g'])

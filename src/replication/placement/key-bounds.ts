@@ -1,3 +1,5 @@
+import { compareKeys } from './key-order.ts';
+
 /** A half-open key range in byte order. An undefined bound is open. */
 export interface KeyBounds {
   readonly from?: string | undefined;
@@ -24,4 +26,12 @@ export function prefixBounds(prefix: string): KeyBounds {
     return { from: prefix, to: points.join('') + String.fromCodePoint(raised) };
   }
   return prefix === '' ? {} : { from: prefix };
+}
+
+export function isWithin(key: string, { from = '', to }: KeyBounds): boolean {
+  return compareKeys(key, from) >= 0 && (to === undefined || compareKeys(key, to) < 0);
+}
+
+export function overlaps(a: KeyBounds, b: KeyBounds): boolean {
+  return isWithin(a.from ?? '', b) || isWithin(b.from ?? '', a);
 }

@@ -12,9 +12,16 @@ export interface ChangePoller {
   pollChanges(request: PollRequest, options: CallOptions): Promise<PollResult>;
 }
 
+export interface PolledKeyspace {
+  readonly storageName: string;
+  readonly needsCells: boolean;
+  /** If set, only keys with one of these prefixes need be reported. Each has the form of `partitionPrefix`. */
+  readonly prefixes?: ReadonlySet<string> | undefined;
+}
+
 export interface PollRequest {
   readonly tenant: string;
-  readonly keyspaces: readonly { readonly storageName: string; readonly needsCells: boolean }[];
+  readonly keyspaces: readonly PolledKeyspace[];
   /** The position from an earlier poll. Undefined asks only for the current position. */
   readonly after: ChangePosition | undefined;
   /** See `CellRef.epoch`. */

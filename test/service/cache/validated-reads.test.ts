@@ -381,6 +381,7 @@ test('a keyspace that is no longer read is not followed through the polls of oth
   const { bench, here, there, run, warm } = world;
   await run(here.store.createKeyspace(me, 'other', {}));
   await warm('find');
+  for (let reads = 0; reads < 2; reads++) await here.call('range', { keyspace: 'other' });
   const followed = new Set();
   for (const { inner } of bench.replicas) {
     const poll = inner.pollChanges.bind(inner);

@@ -6,25 +6,32 @@ import type { OperationScope, Store } from '../../../src/data/service/store.ts';
 import { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
 import {
   keyEntersCount,
+  writeAfterMove,
   writeBetweenFields,
   writeDuringPoll,
+  writeDuringRead,
   writeOnOneWitness,
+  writeOutsideFilter,
 } from '../scripts/validated-reads.ts';
+import { keys, runs } from '../workloads/validated-reads/validated-reads.ts';
 import { Link } from '../world/link.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { withOverrides } from './stores.ts';
 
-/** Polls the next member instead of each witness, which still makes a majority. */
+/** Polls the next primary instead of each witness, which still makes a majority. */
 const pollingAnyMajority: Defects['link'] = (link, { process, world }) => {
   const links = new Map(
     world.servers.map((server) => [server.id, new Link(world, process, server)]),
   );
   return withOverrides<Replica>(link, {
     pollChanges(request, options) {
-      const { members } = world.gateways[0]!.assembled.cluster.topology;
-      const next = members[(members.findIndex(({ id }) => id === link.id) + 1) % members.length]!;
-      return links.get(next.id)!.pollChanges(request, options);
+      const keyspace = world.keyspaces.find(
+        ({ name }) => name === runs.get(world)!.space.keyspace,
+      )!;
+      const owners = world.owners(keyspace, keys[0]).toSorted();
+      const next = owners[(owners.indexOf(link.id) + 1) % owners.length]!;
+      return links.get(next)!.pollChanges(request, options);
     },
   });
 };
@@ -83,6 +90,23 @@ const ignoringNewTerms: Defects['link'] = (link) =>
     withPolledChanges(link, (changes) => changes.map((change) => ({ ...change, cell: emptyCell }))),
   );
 
+/** Each poll has the filter of the one before, as if a result were kept while a poll without its partition is in flight. */
+const filteringLate: Defects['link'] = (link) => {
+  let earlier;
+  return withOverrides<Replica>(link, {
+    pollChanges(request, options) {
+      const keyspaces = earlier ?? request.keyspaces;
+      earlier = request.keyspaces;
+      return link.pollChanges({ ...request, keyspaces }, options);
+    },
+  });
+};
+
+function ignoringMoves({ store, cluster }: AssembledStore): Store {
+  cluster.history.movedSince = () => [];
+  return store;
+}
+
 /** Logs a version only on the replica that mints it. */
 class UnloggedCopiesReplica extends MemoryReplica {
   override swap(...[ref, request, options]: Parameters<Replica['swap']>) {
@@ -136,6 +160,7 @@ export const validatedReadControls: readonly Control[] = [
   {
     ...common,
     name: 'a change that arrives during the read of an entry is dropped',
+    script: writeDuringRead,
     defects: () => ({ link: watchingAfterReads }),
   },
   {
@@ -166,5 +191,17 @@ export const validatedReadControls: readonly Control[] = [
     name: 'a relation shares a poll that is older than its parent',
     script: writeBetweenFields,
     defects: () => ({ store: withFixedHorizon }),
+  },
+  {
+    ...common,
+    name: 'a hit relies on a poll that left out its partition',
+    script: writeOutsideFilter,
+    defects: () => ({ link: filteringLate }),
+  },
+  {
+    ...common,
+    name: 'an entry outlives the move of its keys',
+    script: writeAfterMove,
+    defects: () => ({ store: ignoringMoves }),
   },
 ];

@@ -1,19 +1,22 @@
 /** Orders of events in which a cache serves an outdated page if a rule is missing. See docs/internals/validated-reads.md. */
 import type { View } from '../workloads/indexes/client.ts';
 import { runCount } from '../workloads/indexes/counts.ts';
-import { byRange, byTeam } from '../workloads/indexes/data.ts';
+import { byKeys, byRange, byTeam } from '../workloads/indexes/data.ts';
 import {
   asOneQuery,
+  keys,
   newClient,
   places,
   runs,
 } from '../workloads/validated-reads/validated-reads.ts';
+import { caller } from '../workloads/writer.ts';
 import type { Script, Stage } from './stage.ts';
 
 /** It does not exist yet, and will belong to team `a`. */
-const key = 'k0';
+const [key] = keys;
 const stores = ['swap', 'keepNewest'];
 const page = { level: 'QUORUM', pageSize: 20, reverse: false } as const;
+const allKeys: View = { ...page, query: { index: byKeys, equal: [] } };
 const teamPage: View = { ...page, query: { index: byTeam, equal: ['a'] } };
 
 /** Gateway 1 reads, and gateway 2 creates the key. */
@@ -39,8 +42,8 @@ async function fillCache({ world }: Stage, read: () => Promise<unknown>): Promis
 
 /** The key's creation has reached only C. Gateway 1 has a page without it, whose witnesses are A and B. */
 async function halfWritten(stage: Stage) {
-  const { read, create } = await cast(stage);
-  const members = stage.world.gateways[0]!.assembled.cluster.topology.members.map(({ id }) => id);
+  const { run, read, create } = await cast(stage);
+  const members = stage.replicasOf(run.space.keyspace, key).toSorted();
   const swaps = members.map((to) => stage.hold({ from: 'g2', to, call: stores, key }));
   const creation = create();
   await stage.until(() => swaps.some(({ size }) => size > 0));
@@ -79,6 +82,26 @@ export const writeDuringPoll: Script = async (stage) => {
   await Promise.all([earlier, later]);
 };
 
+/** The poll for a page reports a write while the responses to a read of its key are still on their way. */
+export const writeDuringRead: Script = async (stage) => {
+  const { reader, read, create } = await cast(stage);
+  // At ALL, the page's polls include every witness of the key.
+  const pollAll = () => reader.client.read({ ...teamPage, level: 'ALL' });
+  await fillCache(stage, read);
+  await fillCache(stage, pollAll);
+  const responses = stage.hold({ to: 'g1', call: 'read' });
+  const reading = reader.client.read(allKeys);
+  await stage.until(() => responses.size >= 2);
+  await stage.world.sleep(1);
+  responses.close();
+  await create();
+  await stage.settle();
+  await pollAll();
+  responses.release();
+  await reading;
+  await reader.client.read(allKeys);
+};
+
 /** A count must notice a key that it did not include before. */
 export const keyEntersCount: Script = async (stage) => {
   const { run, reader, create } = await cast(stage);
@@ -103,9 +126,55 @@ export const writeBetweenFields: Script = async (stage) => {
     await readField(teamPage);
     // The second write begins after the first has ended, so whoever sees it must see both.
     await create();
-    await create('k1');
+    await create(keys[1]);
     await stage.world.sleep(50);
     await readField({ ...page, query: { index: byRange, equal: [] } });
     await readField(teamPage);
+  });
+};
+
+/** A poll for another partition passes a write to this one, so it must not be trusted with a result of this one. */
+export const writeOutsideFilter: Script = async (stage) => {
+  const { world } = stage;
+  const run = runs.get(world)!;
+  const reader = newClient(world, run, places.reading).client;
+  const writer = newClient(world, run, places.writing).client;
+  // At ALL, both partitions have the same witnesses.
+  const level = 'ALL';
+  const read = () => reader.read({ ...allKeys, level });
+  const other = { keyspace: run.space.keyspace, keys: keys.map((name) => `1${name.slice(1)}`) };
+  const readOther = () => world.gateways[places.reading]!.store.getMany(caller, other, { level });
+  for (let reads = 0; reads < 5; reads += 1) await readOther().then(() => stage.settle());
+  const polls = stage.hold({ from: 'g1', call: 'pollChanges' });
+  const earlier = readOther();
+  await stage.until(() => polls.size >= 3);
+  polls.close();
+  await read();
+  await writer.create(keys[0], 'QUORUM', 'a');
+  polls.release();
+  await earlier;
+  await stage.settle();
+  await read();
+  await writer.create(keys[1], 'QUORUM', 'a');
+  await read();
+};
+
+/** After a move, a majority of the new replicas need not include a witness. */
+export const writeAfterMove: Script = async (stage) => {
+  const { world, moves } = stage;
+  const { run, read, create } = await cast(stage);
+  const { members } = world.gateways[0]!.assembled.cluster.topology;
+  const spare = world.servers.find(({ id }) => members.every((member) => member.id !== id))!;
+  const [leaving, ...staying] = stage.replicasOf(run.space.keyspace, key);
+  // An index that becomes ready would end the entry.
+  await world.sleep(5_000);
+  const unread = stage.hold({ from: 'g1', to: staying[0], call: ['scan', 'pageDigest'] });
+  await fillCache(stage, read);
+  unread.lose();
+  await moves.replace(leaving, spare.id);
+  await moves.advanceTo(undefined);
+  await stage.losing({ from: 'g2', to: staying[1], call: stores }, async () => {
+    await create();
+    await read();
   });
 };

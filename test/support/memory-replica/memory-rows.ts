@@ -69,6 +69,7 @@ export function toPollResult(
   const changes = unseen.flatMap(({ ref: { storageName, key, ...ref }, cell }) => {
     const keyspace = keyspaces.find((one) => one.storageName === storageName);
     if (!keyspace || ref.tenant !== tenant) return [];
+    if (keyspace.prefixes?.has(key.slice(0, 9)) === false) return [];
     if (keyspace.needsCells) bytes += Buffer.byteLength(encodeCell(cell).siblings);
     return [{ storageName, key, ...(keyspace.needsCells && bytes <= maxBytes && { cell }) }];
   });

@@ -27,11 +27,13 @@ import { levels } from '../levels.ts';
 import { PartitionTargets } from './partition-targets.ts';
 import { placementsOf, type Placements } from './placements.ts';
 import { convergenceOf } from '../policies.ts';
+import { TopologyHistory } from './topology-history.ts';
 import type { ClusterView } from './cluster-status.ts';
 
 /** Maps keys to replicas, using the latest topology that this gateway knows. */
 export class Cluster {
   readonly leaderTable: LeaderTable;
+  readonly history: TopologyHistory;
   /** This gateway's region. */
   readonly region: string | undefined;
   #topology: Topology;
@@ -56,6 +58,7 @@ export class Cluster {
     this.leaderTable = new LeaderTable(zone, () => this.#topology);
     this.#topology = topology;
     this.#placements = placementsOf(topology);
+    this.history = new TopologyHistory(topology);
     this.#viewSources = viewSources;
     this.#replicas = new Map(replicas.map((replica) => [replica.id, replica]));
   }
@@ -71,6 +74,7 @@ export class Cluster {
     this.#topology = topology;
     this.#placements = placementsOf(topology);
     this.#claimQuorum = undefined;
+    this.history.add(topology);
     this.#adoptionListener(before, topology);
   }
 
@@ -153,7 +157,8 @@ export class Cluster {
 
   /** The replicas that record proposer numbers. */
   get claimQuorum(): ClaimQuorum {
-    return (this.#claimQuorum ??= claimQuorumOf(this.#topology, this.members));
+    const epoch = this.history.membersEpoch;
+    return (this.#claimQuorum ??= claimQuorumOf({ ...this.#topology, epoch }, this.members));
   }
 
   /** Returns the keyspace's partitioner. While that changes, it is the old one until requests use only the new one. */

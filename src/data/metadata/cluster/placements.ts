@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import { StoreError } from '../../../base/errors.ts';
 import { createSurvivingPlacement } from '../../../replication/placement/lost-members.ts';
-import type { Topology } from '../../../replication/placement/membership.ts';
+import type { Move, Topology } from '../../../replication/placement/membership.ts';
 import { createPlacement, type Placement } from '../../../replication/placement/preference-list.ts';
 import { fitsOn } from '../../../replication/placement/regions.ts';
 import type { Keyspace } from '../keyspaces/keyspace.ts';
@@ -30,12 +31,59 @@ function memoizePlacement(
   return (keyspace) => {
     const cached = placements.get(keyspace);
     if (cached) return cached;
-    const id = `${keyspace.tenant}/${keyspace.storageName}`;
-    checkRegionsKnown(topology, keyspace, id);
-    const placement = create(topology, { ...keyspace, id });
+    checkRegionsKnown(topology, keyspace, idOf(keyspace));
+    const placement = reusedOrCreated(topology, keyspace, create);
     placements.set(keyspace, placement);
     return placement;
   };
+}
+
+/** The latest placement of each keyspace with ranges. Hashed keyspaces share theirs, so each epoch computes only a few. */
+const latestPlacements = new WeakMap<Keyspace, { part: unknown; placement: Placement }>();
+
+/** Placing hundreds of ranges takes milliseconds, which a split must not cost every other keyspace. */
+function reusedOrCreated(
+  topology: Topology,
+  keyspace: Keyspace,
+  create: typeof createPlacement,
+): Placement {
+  const part = [create, partOfTopology(topology, keyspace)];
+  const latest = latestPlacements.get(keyspace);
+  if (latest && isDeepStrictEqual(latest.part, part))
+    return { ...latest.placement, epoch: topology.epoch };
+  const placement = create(topology, { ...keyspace, id: idOf(keyspace) });
+  if (placement.splitKeys) latestPlacements.set(keyspace, { part, placement });
+  return placement;
+}
+
+/** Returns what a topology says about one keyspace. Topologies with equal parts place it alike. */
+export function partOfTopology(
+  { epoch: _epoch, partitions, move, ...layout }: Topology,
+  keyspace: Keyspace,
+): unknown {
+  const id = idOf(keyspace);
+  const ownPart = ({ copies, ranges, ...rest }: Omit<Move, 'stage'>) => {
+    return { ...rest, copies: copies?.[id], ranges: ranges?.[id] };
+  };
+  const { stage, ...target } = move ?? { ...layout, stage: undefined };
+  const [before, after] = [ownPart(layout), ownPart(target)];
+  return isDeepStrictEqual(before, after)
+    ? [partitions, before]
+    : [partitions, before, after, stage];
+}
+
+function idOf({ tenant, storageName }: Keyspace): string {
+  return `${tenant}/${storageName}`;
+}
+
+/** Placement throws RangeError for a keyspace with more copies than this gateway's topology has members. */
+export function unlessRejected<T>(compute: () => T): T | undefined {
+  try {
+    return compute();
+  } catch (error) {
+    if (error instanceof StoreError || error instanceof RangeError) return undefined;
+    throw error;
+  }
 }
 
 /** A keyspace record can reach a gateway before the topology that added its regions does. */

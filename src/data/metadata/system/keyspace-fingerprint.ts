@@ -20,8 +20,8 @@ export async function fingerprintKeyspace(
   keyspace: Keyspace,
   onQuorum: () => void,
 ): Promise<string> {
-  const { tenant, storageName, targets, groups, epoch, replicationFactor } =
-    cluster.placeScan(keyspace);
+  const { tenant, storageName, targets, groups, replicationFactor } = cluster.placeScan(keyspace);
+  const epoch = cluster.history.membersEpoch;
   const request = { tenant, storageName, tokens: fullRing, bucketing: { arcs: 1 } };
   const options = deadlineIn(clock, timeoutMs);
   const digests = new Map<string, string>();

@@ -1,5 +1,6 @@
 import type { Receipt } from '../../../replication/coordinator/receipt.ts';
 import type { IndexDefinition } from '../../../replication/indexing/definition.ts';
+import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import type { Charged } from './byte-budget.ts';
 import type { Span } from './log-tail.ts';
 import { maxWatchMs, type Moment } from './moment.ts';
@@ -18,6 +19,8 @@ export interface Dependencies {
   /** For a page: a change to a key in this range or, with `index`, one that gives a key a position in it. */
   readonly range?: { readonly from: string; readonly to: string | undefined };
   readonly index?: IndexDefinition | undefined;
+  /** For a page: the keys that it can contain. No other key concerns it. */
+  readonly within?: KeyBounds;
   /** For a page: the keys of its rows, which can be read again on their own. */
   readonly rows?: readonly string[];
 }
@@ -96,12 +99,14 @@ export class CacheEntry<T = unknown> implements Charged {
   /** Like `currentAt`, for all but `changedRows`. */
   get checkedAt(): Moment {
     let earliest: Moment | undefined;
-    for (const { checked } of this.witnesses?.spans ?? [])
+    for (const { checked } of this.witnesses?.spans ?? []) {
+      if (!this.isYoung(checked.monotonicMs)) return this.#start;
       if (!earliest || checked.monotonicMs < earliest.monotonicMs) earliest = checked;
-    const isLater = earliest && earliest.monotonicMs > this.#start.monotonicMs;
-    return earliest && isLater && this.isYoung(earliest.monotonicMs) ? earliest : this.#start;
+    }
+    return earliest && earliest.monotonicMs > this.#start.monotonicMs ? earliest : this.#start;
   }
 
+  /** A poll that starts when the entry is not young proves nothing, because it need not report its partition. */
   isYoung(nowMs: number): boolean {
     return nowMs - this.sentMs < maxWatchMs;
   }

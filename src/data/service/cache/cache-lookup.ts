@@ -4,9 +4,11 @@ import type { Plan } from '../../../replication/coordinator/plan.ts';
 import type { Receipt } from '../../../replication/coordinator/receipt.ts';
 import { StoreError } from '../../../base/errors.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
+import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { ReadHorizon } from '../store.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { CacheEntry, EntryOrigin, Witnesses } from './cache-entry.ts';
+import type { ReadScope } from './followed-partitions.ts';
 import type { EntryTable, Filled, Flight, KeyspaceCache } from './keyspace-cache.ts';
 import type { Span } from './log-tail.ts';
 import { ageMs, momentOf, type Moment } from './moment.ts';
@@ -22,6 +24,7 @@ export interface Reuse {
 }
 
 interface LookupDeps extends Pick<Deps, 'clock' | 'metrics'> {
+  readonly cluster: Pick<Cluster, 'topology'>;
   readonly budget: ByteBudget;
   readonly datesByEnd: boolean;
 }
@@ -37,6 +40,7 @@ interface LookupRequest {
 export interface FillRequest<T, R> {
   /** The names under which other requests may share the read. */
   readonly sharedAs: readonly string[];
+  readonly scope: ReadScope;
   /** Set if the read only completes this entry. */
   readonly completes?: CacheEntry | undefined;
   readonly read: () => Promise<R>;
@@ -88,6 +92,7 @@ export class CacheLookup<T, R> {
   /** Reports whether polls of the entry's witnesses could confirm it in time. */
   canValidate(entry: CacheEntry): boolean {
     const { plan, reuse } = this.#request;
+    this.cache.followTopology();
     if (!reuse.validates || !entry.witnesses || !entry.isYoung(plan.startMs)) return false;
     const leftMs = plan.deadlineMs - plan.startMs;
     return (
@@ -100,8 +105,10 @@ export class CacheLookup<T, R> {
 
   /** Polls the entries' witnesses. Returns undefined if their latest polls are recent enough. Never rejects. */
   poll(entries: readonly CacheEntry[]): Promise<unknown> | undefined {
+    const all = new Set<Witnesses>();
+    for (const { witnesses } of entries) if (witnesses) all.add(witnesses);
     const spans = new Set<Span>();
-    for (const { witnesses } of entries) for (const span of witnesses?.spans ?? []) spans.add(span);
+    for (const witnesses of all) for (const span of witnesses.spans) spans.add(span);
     this.#witnessCount = spans.size;
     const polls: Promise<unknown>[] = [];
     for (const span of spans) {
@@ -111,16 +118,20 @@ export class CacheLookup<T, R> {
       polls.push(confirming.then((isConfirmed) => isConfirmed && this.#polled.push(span)));
     }
     if (polls.length === 0) return undefined;
-    if (this.#request.reuse.horizon) this.cache.logs.pollAhead(this.#sinceMs);
+    if (this.#request.reuse.horizon)
+      for (const { receipt } of all) this.cache.logs.pollAhead(receipt, this.#sinceMs);
     return Promise.all(polls);
   }
 
   /** Returns the entry's witnesses if their polls have confirmed it, apart from its `changedRows`. */
-  confirmed({ witnesses, received, expiresAtMs }: CacheEntry): Witnesses | undefined {
+  confirmed(entry: CacheEntry): Witnesses | undefined {
+    this.cache.followTopology();
+    const { witnesses, received, expiresAtMs } = entry;
     const nowMs = this.#deps.clock.nowMs();
     // If the clock has been set back, rows that had expired may be live again.
     if (nowMs < received.wallMs || nowMs >= expiresAtMs) return undefined;
-    const isConfirmed = (span: Span): boolean => span.tail.isOpen(span) && this.#isChecked(span);
+    const isConfirmed = (span: Span): boolean =>
+      span.tail.isOpen(span) && this.#isChecked(span) && entry.isYoung(span.checked.monotonicMs);
     return witnesses?.spans.every(isConfirmed) ? witnesses : undefined;
   }
 
@@ -183,11 +194,11 @@ export class CacheLookup<T, R> {
     return { ...receipt, elapsedMs: this.#elapsedMs() };
   }
 
-  async fill({ sharedAs, completes, read, resultsOf }: FillRequest<T, R>): Promise<R> {
+  async fill({ sharedAs, scope, completes, read, resultsOf }: FillRequest<T, R>): Promise<R> {
     const { cache, table } = this;
     const origin = this.#originOf(completes);
     const { validates } = this.#request.reuse;
-    const result = cache.fill({ table, origin, validates, read, resultsOf });
+    const result = cache.fill({ table, origin, scope, validates, read, resultsOf });
     const flight = { start: origin.start, logPosition: origin.logPosition, result };
     for (const name of sharedAs) table.flights.set(name, flight);
     try {
@@ -234,7 +245,8 @@ export class CacheLookup<T, R> {
       const span = spans.find(({ tail }) => tail.replica.id === outcome.replica);
       return span ? { ...outcome, elapsedMs: roundedMs(span.pollMs) } : outcome;
     });
-    return { ...receipt, replicas, elapsedMs: this.#elapsedMs() };
+    const { epoch } = this.#deps.cluster.topology;
+    return { ...receipt, replicas, epoch, elapsedMs: this.#elapsedMs() };
   }
 
   /** Returns the receipt of a result that no replica was asked for. */

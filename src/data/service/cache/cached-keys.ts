@@ -151,6 +151,7 @@ class KeyBatch {
     lookup.count('miss', keys.length);
     const results = await lookup.fill({
       sharedAs: lookup.isBounded ? names : [],
+      scope: names,
       read: async () => {
         const read = await readMany(this.#deps, keys, { plan: this.#plan });
         return new Map(names.map((name, index) => [name, read[index]]));

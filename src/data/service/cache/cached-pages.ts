@@ -38,6 +38,8 @@ export interface PageRequest<P extends Page> {
   /** The keys that the page can contain or, with `index`, their positions. */
   readonly bounds: KeyBounds;
   readonly index?: IndexDefinition;
+  /** With `index`: the keys that the page can contain, if not all. `variant` must tell them apart. */
+  readonly keyBounds?: KeyBounds | undefined;
   readonly limit: number;
   readonly reverse: boolean;
   /** Everything else that determines the page. */
@@ -140,8 +142,12 @@ class PageRead<P extends Page> {
   }
 
   #mayBeWritten({ logPosition }: { readonly logPosition: number }): boolean {
-    const { index, bounds } = this.#request;
-    return this.#lookup.cache.writes.mayHaveChanged(logPosition, index ? {} : bounds);
+    return this.#lookup.cache.writes.mayHaveChanged(logPosition, this.#within);
+  }
+
+  get #within(): KeyBounds {
+    const { index, bounds, keyBounds = {} } = this.#request;
+    return index ? keyBounds : bounds;
   }
 
   #join(): Promise<P | undefined> | undefined {
@@ -165,6 +171,7 @@ class PageRead<P extends Page> {
     const nowMs = this.#deps.coordinator.clock.nowMs();
     return lookup.fill({
       sharedAs: [this.#name],
+      scope: this.#within,
       completes: witnesses ? entry : undefined,
       read: () => (witnesses ? this.#complete(entry, { keys, witnesses }) : this.#readPage()),
       resultsOf: (page) => [this.#toFilled(page, nowMs)],
@@ -234,10 +241,10 @@ class PageRead<P extends Page> {
     const { rows, bareKeys = [], basis, receipt } = page;
     const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
     const isSettled = basis && !all.some(({ cell }) => intentOf(cell));
-    const { from, to } = scannedRange(bounds, { reverse, next: basis?.next });
     const dependencies = {
       keys: index ? all.map(({ key }) => key).concat(bareKeys) : [],
-      range: { from: detached(from), to: to && detached(to) },
+      range: detachedBounds(scannedRange(bounds, { reverse, next: basis?.next })),
+      within: detachedBounds(this.#within),
       index,
       rows: rows.map(({ key }) => key).concat(bareKeys),
     };
@@ -258,6 +265,10 @@ function pageBytes({ rows, bareKeys = [], basis }: Page, keyspace: Keyspace): nu
   for (const { key, cell, position = '' } of all)
     bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
   return bytes;
+}
+
+function detachedBounds({ from = '', to }: KeyBounds): NonNullable<Dependencies['range']> {
+  return { from: detached(from), to: to && detached(to) };
 }
 
 function detachedRow({ key, cell, position }: Row): Row {

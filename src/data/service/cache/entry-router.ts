@@ -1,6 +1,7 @@
 import { termsOfCell } from '../../../replication/indexing/cell-terms.ts';
 import type { IndexCatalog } from '../../../replication/indexing/definition.ts';
 import { allTermsOf, positionOf } from '../../../replication/indexing/terms.ts';
+import { isWithin } from '../../../replication/placement/key-bounds.ts';
 import { RangeIndex } from '../../../replication/placement/range-index.ts';
 import type { PolledChange } from '../../../replication/replica/change-poller.ts';
 import type { CacheEntry, Dependencies } from './cache-entry.ts';
@@ -51,9 +52,10 @@ export class EntryRouter {
     if (this.#indexPages.size === 0) return found;
     const terms = cell && unlessLong(() => termsOfCell(this.#catalog, cell, allTermsOf), clock);
     // Without its terms, the key may have entered any page.
-    if (!terms) return new Set([...found, ...this.#indexPages]);
-    for (const term of terms)
-      for (const page of this.#byPosition.find(positionOf(term, key))) found.add(page);
+    const pages =
+      terms?.flatMap((term) => [...this.#byPosition.find(positionOf(term, key))]) ??
+      this.#indexPages;
+    for (const page of pages) if (isWithin(key, page.dependencies?.within ?? {})) found.add(page);
     return found;
   }
 }

@@ -10,9 +10,10 @@ import {
   type EntryOwner,
   type Witnesses,
 } from './cache-entry.ts';
+import type { ReadScope } from './followed-partitions.ts';
 import { momentOf, type Moment } from './moment.ts';
 import { costs, Payoff, rowBytes } from './payoff.ts';
-import type { TenantLogs } from './tenant-logs.ts';
+import type { LogDeps, TenantLogs } from './tenant-logs.ts';
 import { Watcher } from './watcher.ts';
 import { WriteLog, writeLogBytes } from './write-log.ts';
 
@@ -44,6 +45,7 @@ export interface Filled<T> extends EntryContent<T> {
 export interface Fill<T, R> {
   readonly table: EntryTable<T, R>;
   readonly origin: EntryOrigin;
+  readonly scope: ReadScope;
   /** If false, the results are not watched. */
   readonly validates: boolean;
   readonly read: () => Promise<R>;
@@ -52,6 +54,7 @@ export interface Fill<T, R> {
 
 interface KeyspaceCacheDeps {
   readonly clock: Clock;
+  readonly cluster: LogDeps['cluster'];
   readonly budget: ByteBudget;
   readonly logs: TenantLogs;
   readonly onRemoved: () => void;
@@ -110,6 +113,11 @@ export class KeyspaceCache implements Charged {
     return false;
   }
 
+  /** Call it before relying on an entry's witnesses. */
+  followTopology(): void {
+    this.#watcher?.followTopology();
+  }
+
   /** Reports whether a result of this size is kept without a staleness bound. */
   mayWatch(bytes: number): boolean {
     return bytes <= maxWatchedShare * this.#deps.budget.maxItemBytes;
@@ -127,7 +135,7 @@ export class KeyspaceCache implements Charged {
   /** Runs a read, and stores its results. The changes that arrive meanwhile are applied to them. */
   async fill<T, R>(fill: Fill<T, R>): Promise<R> {
     const watcher = fill.validates ? this.#startWatching() : undefined;
-    const watch = watcher?.openWatch(this.#deps.clock.monotonicMs());
+    const watch = watcher?.openWatch(fill.scope, this.#deps.clock.monotonicMs());
     try {
       const result = await fill.read();
       const added = new Set<CacheEntry>();
@@ -197,10 +205,12 @@ export class KeyspaceCache implements Charged {
     const onLapsed = (entry: CacheEntry): void => this.#releaseUnlessBounded(entry);
     // Polls for other keyspaces keep delivering this one's changes, even if it is no longer read.
     const onDelivered = (): void => void this.mayValidate(this.#deps.clock.monotonicMs());
-    const { clock } = this.#deps;
+    const { clock, cluster } = this.#deps;
     return (this.#watcher ??= new Watcher({
       keyspace,
       clock,
+      cluster,
+      entries: () => this.#entries(),
       logs,
       payoff,
       onLapsed,

@@ -1,18 +1,17 @@
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import { hedgeLimits } from '../../../replication/coordinator/hedging.ts';
-import type { Topology } from '../../../replication/placement/membership.ts';
 import type { PolledChange, PollResult } from '../../../replication/replica/change-poller.ts';
 import type { ChangePosition } from '../../../replication/replica/change-source.ts';
 import type { GuardedReplica } from '../../../replication/replica/guard/guarded-replica.ts';
 import type { Cancel } from '../../../base/runtime/clock.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { includesAll, type Partitions } from './followed-partitions.ts';
 import { maxWatchMs, momentOf, type Moment } from './moment.ts';
 import { costs, type Payoff } from './payoff.ts';
 
 /** An unbroken part of one replica's log. Every change in it was delivered to the followers of that time. */
 export interface Span {
   readonly tail: LogTail;
-  readonly topology: Topology;
   /** The start of the latest poll that has completed. */
   checked: Moment;
   /** The duration of that poll. */
@@ -23,8 +22,13 @@ export interface Span {
 export interface Follower {
   readonly storageName: string;
   readonly needsCells: boolean;
+  /** Called before each poll. It drops what the current topology has moved, and returns what the poll must report. */
+  preparePoll(nowMs: number): Partitions;
   onChanges(span: Span, changes: readonly PolledChange[]): void;
 }
+
+/** The part of its keyspace that a poll reports to each follower. */
+type Filter = ReadonlyMap<Follower, Partitions>;
 
 export interface TailDeps {
   readonly coordinator: Pick<Deps, 'clock' | 'hedging'>;
@@ -39,8 +43,7 @@ interface Poll {
 
 interface SentPoll extends Poll {
   readonly start: Moment;
-  readonly topology: Topology;
-  readonly followers: ReadonlySet<Follower>;
+  readonly filter: Filter;
 }
 
 const pollLimits = { limit: 5_000, bytes: 262_144 } as const;
@@ -55,10 +58,11 @@ export class LogTail {
   readonly replica: GuardedReplica;
   /** When a read last waited for this tail, in monotonic time. */
   neededMs = -Infinity;
+  /** The keyspaces with results that this replica has served. */
+  readonly followers = new Set<Follower>();
   readonly #deps: TailDeps;
   readonly #tenant: string;
-  readonly #followers: ReadonlySet<Follower>;
-  #latest: { span: Span; position: ChangePosition; followers: ReadonlySet<Follower> } | undefined;
+  #latest: { span: Span; position: ChangePosition } | undefined;
   #next: Poll | undefined;
   #cancelOverlap: Cancel | undefined;
   /** Oldest first. A poll leaves when it, or a later one, has completed. */
@@ -66,26 +70,30 @@ export class LogTail {
   #isOverdue = false;
   #hedgeMs = minHedgeMs;
 
-  constructor(
-    deps: TailDeps,
-    replica: GuardedReplica,
-    { tenant, followers }: { tenant: string; followers: ReadonlySet<Follower> },
-  ) {
+  constructor(deps: TailDeps, replica: GuardedReplica, tenant: string) {
     this.#deps = deps;
     this.replica = replica;
     this.#tenant = tenant;
-    this.#followers = followers;
   }
 
-  /** Returns the span that will deliver all changes to `follower` that a read sent now does not see, if there is one. */
-  spanFor(follower: Follower, nowMs: number): Span | undefined {
-    const latest = this.#latest;
-    if (!latest?.followers.has(follower) || !this.isOpen(latest.span)) return undefined;
-    return nowMs - latest.span.checked.monotonicMs < maxWatchMs ? latest.span : undefined;
+  /**
+   * Returns the span that will deliver all changes to `wanted` that a read sent now does not see, if there is one. The
+   * follower must include `wanted` in later polls. One in flight may still pass such a change, so it must include it too.
+   */
+  spanFor(follower: Follower, wanted: Partitions, nowMs: number): Span | undefined {
+    const reports = ({ filter }: SentPoll): boolean =>
+      filter.has(follower) && includesAll(filter.get(follower), wanted);
+    const isReported = this.followers.has(follower) && this.#inFlight.every(reports);
+    return isReported && this.hasPosition(nowMs) ? this.#latest?.span : undefined;
+  }
+
+  /** The entries of an old span have all lapsed, and its changes would be many. */
+  hasPosition(nowMs: number): boolean {
+    return this.#latest !== undefined && nowMs - this.#latest.span.checked.monotonicMs < maxWatchMs;
   }
 
   isOpen(span: Span): boolean {
-    return span === this.#latest?.span && span.topology === this.#deps.cluster.topology;
+    return span === this.#latest?.span;
   }
 
   isCheckedSince(sinceMs: number): boolean {
@@ -153,28 +161,27 @@ export class LogTail {
 
   async #send(next: Poll): Promise<void> {
     const { clock } = this.#deps.coordinator;
-    const { topology } = this.#deps.cluster;
-    const followers = new Set(this.#followers);
-    const poll = Object.assign(next, { start: momentOf(clock), topology, followers });
-    const startMs = poll.start.monotonicMs;
-    const latest = this.#latest;
-    // The entries of an old span have all lapsed, and its changes would be many.
-    const continues =
-      latest && this.isOpen(latest.span) && startMs - latest.span.checked.monotonicMs < maxWatchMs;
-    const span = continues ? latest.span : undefined;
+    const start = momentOf(clock);
+    const startMs = start.monotonicMs;
+    const filter = new Map<Follower, Partitions>();
+    for (const follower of this.followers) filter.set(follower, follower.preparePoll(startMs));
+    const poll = Object.assign(next, { start, filter });
+    const continued = this.hasPosition(startMs) ? this.#latest : undefined;
     const request = {
       ...pollLimits,
       tenant: this.#tenant,
-      keyspaces: [...followers],
-      after: continues ? latest.position : undefined,
-      epoch: topology.epoch,
+      keyspaces: Array.from(filter, ([{ storageName, needsCells }, prefixes]) => {
+        return { storageName, needsCells, prefixes };
+      }),
+      after: continued?.position,
+      epoch: this.#deps.cluster.topology.epoch,
     };
     this.#inFlight.push(poll);
     const cancelHedge = this.#hedgeLater(poll);
     const deadlineMs = startMs + this.#hedgeMs + pollTimeoutMs;
     const result = await this.replica.pollChanges(request, { deadlineMs }).catch(() => undefined);
     cancelHedge();
-    this.#finish(poll, span, result);
+    this.#finish(poll, continued?.span, result);
   }
 
   #hedgeLater(poll: SentPoll): Cancel {
@@ -210,21 +217,21 @@ export class LogTail {
   }
 
   #advance(poll: SentPoll, continued: Span | undefined, { position, changes }: PollResult): void {
-    const { start: checked, topology, followers } = poll;
+    const { start: checked, filter } = poll;
     const pollMs = this.#deps.coordinator.clock.monotonicMs() - checked.monotonicMs;
     if (!changes || !continued || continued !== this.#latest?.span) {
-      this.#latest = { span: { tail: this, topology, checked, pollMs }, position, followers };
+      this.#latest = { span: { tail: this, checked, pollMs }, position };
       return;
     }
     if (changes.length > 0) {
       const byKeyspace = Map.groupBy(changes, ({ storageName }) => storageName);
-      for (const follower of followers) {
+      for (const follower of filter.keys()) {
         const own = byKeyspace.get(follower.storageName);
         if (own) follower.onChanges(continued, own);
       }
     }
     // Only now, because an entry that has changed keeps the time of the poll before.
     Object.assign(continued, { checked, pollMs });
-    this.#latest = { span: continued, position, followers };
+    this.#latest = { span: continued, position };
   }
 }

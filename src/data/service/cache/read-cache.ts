@@ -62,7 +62,8 @@ export class ReadCache {
       metrics.readCacheLookups.inc({ kind, result: 'paused' });
       return undefined;
     }
-    const deps = { clock, metrics, budget: this.#budget, datesByEnd: this.#datesByEnd };
+    const { cluster } = this.#deps;
+    const deps = { clock, metrics, cluster, budget: this.#budget, datesByEnd: this.#datesByEnd };
     return new CacheLookup(deps, { cache, kind, plan, reuse: { ...reuse, validates } });
   }
 
@@ -90,7 +91,8 @@ export class ReadCache {
       if (own.keyspaces.size === 0) this.#tenants.delete(tenant);
     };
     const { clock } = this.#deps.coordinator;
-    const deps = { clock, budget: this.#budget, logs: own.logs, onRemoved };
+    const { cluster } = this.#deps;
+    const deps = { clock, cluster, budget: this.#budget, logs: own.logs, onRemoved };
     const created = new KeyspaceCache(deps, keyspace);
     this.#tenants.set(tenant, own);
     own.keyspaces.set(name, created);

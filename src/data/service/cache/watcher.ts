@@ -1,25 +1,36 @@
 import type { Receipt, ReplicaOutcome } from '../../../replication/coordinator/receipt.ts';
+import { isWithin, overlaps, type KeyBounds } from '../../../replication/placement/key-bounds.ts';
+import type { Topology } from '../../../replication/placement/membership.ts';
 import type { PolledChange } from '../../../replication/replica/change-poller.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { policies } from '../../metadata/policies.ts';
 import type { CacheEntry, Dependencies, Witnesses } from './cache-entry.ts';
 import { EntryRouter } from './entry-router.ts';
+import {
+  FollowedPartitions,
+  partitionsOf,
+  type Partitions,
+  type ReadScope,
+} from './followed-partitions.ts';
 import type { Follower, Span } from './log-tail.ts';
 import { costs, type Payoff } from './payoff.ts';
-import type { TenantLogs } from './tenant-logs.ts';
+import type { LogDeps, TenantLogs } from './tenant-logs.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 
 /** Collects the changes that arrive while a read is in flight. It must be opened before the read is sent. */
 export interface Watch {
   /** The logs that were being followed when the read was sent. */
   readonly spans: readonly Span[];
+  readonly topology: Topology;
   readonly delivered: { readonly span: Span; readonly changes: readonly PolledChange[] }[];
 }
 
 interface WatcherOptions {
   readonly keyspace: Keyspace;
   readonly clock: Clock;
+  readonly cluster: LogDeps['cluster'];
   readonly logs: TenantLogs;
+  readonly entries: () => Iterable<CacheEntry>;
   readonly payoff: Payoff;
   /** Called when an entry stops being watched. */
   readonly onLapsed: (entry: CacheEntry) => void;
@@ -38,25 +49,54 @@ export class Watcher implements Follower {
   readonly #router: EntryRouter;
   readonly #watches = new Set<Watch>();
   readonly #witnesses = new Map<string, Witnesses>();
+  readonly #partitions = new FollowedPartitions();
+  /** Every watched entry is placed in this topology as it was when it was read. */
+  #topology: Topology;
   #isClosed = false;
 
   constructor(options: WatcherOptions) {
-    const { keyspace, logs } = options;
+    const { keyspace, cluster } = options;
     this.#options = options;
     this.storageName = keyspace.storageName;
     this.needsCells = (keyspace.indexes?.length ?? 0) > 0;
     this.#router = new EntryRouter(policies[keyspace.conflicts].merges);
-    logs.followers.add(this);
+    this.#topology = cluster.topology;
   }
 
   /** The caller must stop watching all entries. */
   close(): void {
     this.#isClosed = true;
-    this.#options.logs.followers.delete(this);
+    this.#options.logs.unfollow(this);
   }
 
-  openWatch(nowMs: number): Watch {
-    const watch = { spans: this.#options.logs.spansFor(this, nowMs), delivered: [] };
+  /** Stops watching the entries whose keys have moved. Their witnesses may no longer receive the writes. */
+  followTopology(): void {
+    const { cluster, keyspace, entries, onLapsed } = this.#options;
+    if (this.#topology === cluster.topology) return;
+    const moved = cluster.history.movedSince(this.#topology, keyspace);
+    this.#topology = cluster.topology;
+    if (moved.length === 0) return;
+    this.#witnesses.clear();
+    for (const entry of entries()) {
+      const { dependencies } = entry;
+      if (!dependencies || !moved.some((bounds) => dependsOn(dependencies, bounds))) continue;
+      entry.freeze();
+      this.remove(entry);
+      onLapsed(entry);
+    }
+  }
+
+  preparePoll(nowMs: number): Partitions {
+    this.followTopology();
+    return this.#partitions.at(nowMs);
+  }
+
+  openWatch(scope: ReadScope, nowMs: number): Watch {
+    this.followTopology();
+    const wanted = partitionsOf(scope);
+    this.#partitions.add(wanted, nowMs);
+    const spans = this.#options.logs.spansFor(this, wanted, nowMs);
+    const watch = { spans, topology: this.#topology, delivered: [] };
     this.#watches.add(watch);
     return watch;
   }
@@ -71,17 +111,16 @@ export class Watcher implements Follower {
    */
   witnessesOf(watch: Watch, replicas: readonly string[], receipt: Receipt): Witnesses | undefined {
     if (this.#isClosed) return undefined;
-    const { logs, payoff } = this.#options;
+    const { cluster, logs, payoff } = this.#options;
     const spans = watch.spans.filter(
-      (span) =>
-        replicas.includes(span.tail.replica.id) &&
-        span.tail.isOpen(span) &&
-        span.topology.epoch === receipt.epoch,
+      (span) => replicas.includes(span.tail.replica.id) && span.tail.isOpen(span),
     );
     if (spans.length < replicas.length) {
       logs.follow(this, replicas, payoff);
       return undefined;
     }
+    if (watch.topology !== cluster.topology || watch.topology.epoch !== receipt.epoch)
+      return undefined;
     if (logs.wasHedgedFarAway(replicas, receipt)) return undefined;
     const { required, answered, isLocal } = receipt;
     const statuses = receipt.replicas.map(
@@ -137,6 +176,10 @@ export class Watcher implements Follower {
     this.remove(entry);
     this.#options.onLapsed(entry);
   }
+}
+
+function dependsOn({ keys, within }: Dependencies, bounds: KeyBounds): boolean {
+  return within ? overlaps(within, bounds) : keys.some((key) => isWithin(key, bounds));
 }
 
 function validatedReceipt(receipt: Receipt, witnesses: readonly string[]): Receipt {

@@ -1,5 +1,4 @@
-import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
-import { compareKeys } from '../../../replication/placement/key-order.ts';
+import { isWithin, type KeyBounds } from '../../../replication/placement/key-bounds.ts';
 
 const maxKeys = 256;
 const maxCharacters = 8_192;
@@ -29,16 +28,10 @@ export class WriteLog {
   }
 
   /** Returns true if a key within the bounds was written since `position`, or if the log no longer reaches that far. */
-  mayHaveChanged(position: number, { from, to }: KeyBounds): boolean {
+  mayHaveChanged(position: number, bounds: KeyBounds): boolean {
     if (position === this.position) return false;
     if (position < this.#forgotten) return true;
-    return this.#keys
-      .slice(position - this.#forgotten)
-      .some(
-        (key) =>
-          (from === undefined || compareKeys(key, from) >= 0) &&
-          (to === undefined || compareKeys(key, to) < 0),
-      );
+    return this.#keys.slice(position - this.#forgotten).some((key) => isWithin(key, bounds));
   }
 
   /** Like `mayHaveChanged`, for one key. */

@@ -321,6 +321,7 @@ async function readPage(
     readOptions,
     bounds,
     index: selection.index,
+    keyBounds: prefixBounds(keyPrefix),
     variant: `${from}\0${to}\0${keyPrefix}${placement}`,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
     placeOf: flags.allowsBareKeys && !reverse ? positionOf : undefined,

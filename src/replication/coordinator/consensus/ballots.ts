@@ -11,6 +11,7 @@ import type { CellRef } from '../../replica/cell-ref.ts';
 
 /** The replicas that register proposer numbers, and how many must agree. */
 export interface ClaimQuorum {
+  /** The epoch in which the members last changed. */
   readonly epoch: number;
   readonly replicas: readonly GuardedReplica[];
   readonly needed: number;
@@ -53,7 +54,7 @@ export class Ballots {
   readonly #spent = new Float64Array(keyGroups);
   #claim: Promise<number> | undefined;
   #claimedMs = 0;
-  /** The claimed number and its epoch. A new epoch needs a new claim, because the members may differ. */
+  /** The claimed number and its epoch. Other members need a new claim. */
   #claimed = { epoch: 0, number: 0 };
 
   constructor(options: BallotsOptions) {

@@ -1,6 +1,13 @@
 import type { Random } from '../../../../src/base/runtime/random.ts';
 import type { KeyspaceSettings } from '../../../../src/data/metadata/keyspaces/keyspace.ts';
 import type { LevelName } from '../../../../src/data/metadata/levels.ts';
+import {
+  mergeAt,
+  moveTo,
+  rangesIn,
+  splitAt,
+  withRanges,
+} from '../../../../src/data/topology/range-edits.ts';
 import { checkCounts, type Count } from '../../checkers/indexes/counts.ts';
 import { writesIn, type Scan } from '../../checkers/indexes/history.ts';
 import { checkIndexes } from '../../checkers/indexes/indexes.ts';
@@ -16,7 +23,8 @@ import { countHits, pagesOf, randomViews } from '../indexes/views.ts';
 import { recordKeyspace } from '../transactions/faults.ts';
 import { journal, ledger, PinnedDriver } from './drivers.ts';
 
-const keys = Array.from({ length: 6 }, (_, index) => `k${index}`);
+/** They form one partition, so a gateway that reads only by key has its polls filtered. */
+export const keys = Array.from({ length: 6 }, (_, index) => `0000000a-k${index}`);
 const kinds: readonly (readonly [string, Partial<KeyspaceSettings>])[] = [
   ['siblings', {}],
   [ledger, { minimumWriteLevel: 'LINEARIZABLE' }],
@@ -56,6 +64,7 @@ export const validatedReads: Scenario = {
   },
   vary: (seed) => ({
     withoutHints: seed % 3 > 0,
+    ...(hasRanges(seed) && { replicas: 6, initialMembers: 5 }),
     // A small cache evicts all the time.
     readCache: (name) =>
       name === 'g2' ? { maxBytes: 0 } : seed % 7 === 0 ? { maxBytes: 60_000 } : {},
@@ -72,6 +81,7 @@ export const validatedReads: Scenario = {
   async clients(world) {
     const run = runs.get(world)!;
     void cutOffWriter(world);
+    if (hasRanges(world.options.seed)) void editRanges(world, run);
     const readers = [read(world, run), read(world, run), readRelations(world, run)];
     // A further client's polls can hide a missing one, so most runs have none.
     if (world.options.seed % 4 === 0) readers.push(count(world, run));
@@ -99,9 +109,15 @@ function kindOf(seed: number) {
   return kinds[seed % kinds.length]!;
 }
 
+/** In these runs, the keyspace has ranges, on more replicas than it has copies. */
+function hasRanges(seed: number): boolean {
+  return seed % 2 === 1;
+}
+
 async function setup(world: World): Promise<void> {
   const [keyspace, settings] = kindOf(world.options.seed);
-  const { conflicts } = await world.createKeyspace('t', keyspace, settings);
+  const placed = hasRanges(world.options.seed) ? ({ partitioner: 'RANGE' } as const) : {};
+  const { conflicts } = await world.createKeyspace('t', keyspace, { ...settings, ...placed });
   const hasLeader = keyspace === ledger;
   if (hasLeader) {
     await world.createKeyspace('t', journal, settings);
@@ -227,6 +243,32 @@ async function disturb(world: World, { space, faults, views }: Run): Promise<voi
   else if (roll < 0.5) faults.loseReplica();
   await createIndex(world, space, byVotes);
   views.push(pagesOf(random, byVotes));
+}
+
+/** Splits, merges and moves ranges whenever no other change is in progress. */
+async function editRanges(world: World, run: Run): Promise<void> {
+  const random = world.randomFor('ranges');
+  const keyspace = world.keyspaces.find(({ name }) => name === run.space.keyspace)!;
+  while (run.isWriting) {
+    // A round may call the function several times.
+    const [at, roll, point] = [
+      pick(random, keys),
+      random.next(),
+      Math.floor(random.next() * 2 ** 32),
+    ];
+    const { manager } = pick(random, world.gateways).assembled.topology!;
+    const edited = (ranges) => {
+      if (!ranges.some(({ from }) => from === at)) return splitAt(ranges, at);
+      return roll < 0.8 ? moveTo(ranges, at, point) : mergeAt(ranges, at);
+    };
+    if (!manager.current?.change)
+      manager
+        .change((found) =>
+          found.change ? undefined : withRanges(found, keyspace, edited(rangesIn(found, keyspace))),
+        )
+        .catch(() => undefined);
+    await world.sleep(100 + random.next() * 400);
+  }
 }
 
 /** Keeps the writing gateway from one replica after another, so that only some of a page's witnesses log a write. */

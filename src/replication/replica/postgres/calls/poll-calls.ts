@@ -1,5 +1,6 @@
 import { decodeCell } from '../../../causality/cell-codec.ts';
 import type { PolledChange, PollRequest, PollResult } from '../../change-poller.ts';
+import { memoize } from '../../../../base/runtime/memoize.ts';
 import { byPosition, type CallKind } from '../batching/call-kind.ts';
 import { detectGap, positionOfHead, unseenTransactions } from '../changes/log-position.ts';
 import type { Row } from '../connection/connection.ts';
@@ -25,6 +26,10 @@ export const pollKind: CallKind<PollRequest, PollResult> = {
       polls.map(({ tenant }) => tenant),
       polls.map(({ keyspaces }) => joinNames(keyspaces)),
       polls.map(({ keyspaces }) => joinNames(keyspaces.filter(({ needsCells }) => needsCells))),
+      polls.map(({ keyspaces }) => joinNames(keyspaces.filter(({ prefixes }) => prefixes))),
+      polls.map(({ keyspaces }) =>
+        keyspaces.map(({ prefixes }) => (prefixes ? joinPrefixes(prefixes) : '')).join(''),
+      ),
       unseen.map(({ from }) => from),
       unseen.map(({ running }) => running.join(',')),
       polls.map(({ after, limit }) => (after ? limit + 1 : 0)),
@@ -37,6 +42,8 @@ export const pollKind: CallKind<PollRequest, PollResult> = {
 function joinNames(keyspaces: PollRequest['keyspaces']): string {
   return keyspaces.map(({ storageName }) => storageName).join('\u0001');
 }
+
+const joinPrefixes = memoize((prefixes: ReadonlySet<string>) => [...prefixes].join(''));
 
 function parsePoll(row: Row, { after, limit }: PollRequest): PollResult {
   const [, , scanned, text] = row as readonly [number, string, number, string | null];

@@ -76,11 +76,18 @@ const pollInput = batchInput({
   tenant: 'text',
   keyspaces: 'text',
   with_cells: 'text',
+  with_prefixes: 'text',
+  prefixes: 'text',
   unseen_from: 'text',
   running: 'text',
   most: 'int4',
   room: 'int8',
 });
+
+/** A poll's keyspaces share one text of prefixes, each of nine characters. A chance match only reports one more key. */
+const isPolled = (keyspaces: string): string => `
+            c.tenant = i.tenant and c.keyspace = any (string_to_array(${keyspaces}, E'\\x01'))
+              and (c.keyspace <> all (string_to_array(i.with_prefixes, E'\\x01')) or strpos(i.prefixes, left(c.key, 9)) > 0)`;
 
 /**
  * Lists the changed keys for each poll, as one JSON text, and returns the log's head. It reads the unseen transactions
@@ -100,8 +107,8 @@ export const pollChanges: Statement = {
         select c.*, sum(octet_length(siblings)) filter (where has_cell) over (rows unbounded preceding) as bytes
         from (
           select c.keyspace, c.key, c.siblings, c.context, c.outcomes,
-            c.tenant = i.tenant and c.keyspace = any (string_to_array(i.keyspaces, E'\\x01')) as is_followed,
-            c.tenant = i.tenant and c.keyspace = any (string_to_array(i.with_cells, E'\\x01')) as has_cell
+            ${isPolled('i.keyspaces')} as is_followed,
+            ${isPolled('i.with_cells')} as has_cell
           from (
             (select * from changes c where c.xid = any (string_to_array(i.running, ',')::xid8[]))
             union all
