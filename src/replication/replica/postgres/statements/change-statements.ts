@@ -14,13 +14,13 @@ const inRanges = `exists (
 /**
  * Matches rows of the keyspaces ($2, $3) whose token passes the Bloom filter $4, and rows in the ranges $1, which it
  * finds by a binary search (see `rangeBounds`). The bit test comes first, because it is cheap and rejects most rows. See
- * `recentChangesOfKeys` for `is true`.
+ * `recentChangesOfKeys` for `is true`. With `= 1`, the planner would expect few rows, and sort the window for each page.
  */
 const isSubscribed = `(
         coalesce(get_bit($4::bytea, c.token & (octet_length($4::bytea) * 8 - 1)), 1) = 1
           and ((c.tenant, c.keyspace) in (
             select f.tenant, f.keyspace from unnest($2::text[], $3::text[]) as f (tenant, keyspace))) is true
-        or cardinality($1::text[]) > 0 and width_bucket(c.tenant || E'\\x01' || c.keyspace || E'\\x01' || c.key, $1::text[]) % 2 = 1)`;
+        or cardinality($1::text[]) > 0 and width_bucket(c.tenant || E'\\x01' || c.keyspace || E'\\x01' || c.key, $1::text[]) % 2 <> 0)`;
 
 /** Applies a byte limit to a page, always keeping the first row. `found` is the row count before the cut. */
 const cutAtBytes = (rows: string, direction: 'asc' | 'desc', bytes: string): string => `
