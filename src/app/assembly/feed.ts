@@ -18,11 +18,15 @@ export interface AssembledFeed {
 }
 
 /** Returns what the feed needs to know about placement. */
-export function feedTopology({ cluster }: AssembledStore) {
+export function feedTopology({ cluster, topology }: AssembledStore) {
   return {
     epoch: () => cluster.topology.epoch,
     onAdopted: (listener) => cluster.onAdopted(listener),
     refreshTopology: () => cluster.refresh(),
+    moveLog() {
+      const record = topology?.manager.current;
+      return record?.epoch === cluster.topology.epoch ? record.moved : undefined;
+    },
     isClearing: () => cluster.topology.move?.stage === 'NEW',
     isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
     placementOf: (keyspace) => cluster.servingPlacement(keyspace),

@@ -21,12 +21,19 @@ const rangeSchema = z.object({
 });
 const rangesSchema = z.record(z.string(), z.array(rangeSchema)).optional();
 
+const bound = z.string().optional();
+const moveLogSchema = z.object({
+  since: z.int(),
+  moves: z.array(z.object({ id: z.string(), epoch: z.int(), from: bound, to: bound })),
+});
+
 const recordSchema = z.object({
   epoch: z.int(),
   partitions: z.int(),
   members: z.array(memberSchema),
   copies: copiesSchema,
   ranges: rangesSchema,
+  moved: moveLogSchema.optional(),
   leaders: leaderRecordSchema.optional(),
   queued: z.record(z.string(), z.enum(['CONSISTENT_HASH', 'RANGE'])).optional(),
   change: z

@@ -8,6 +8,7 @@ import {
   type Topology,
 } from '../../replication/placement/membership.ts';
 import type { PartitionerName } from '../../replication/placement/partitioner.ts';
+import type { MoveLog } from '../../replication/placement/move-log.ts';
 import type { LeaderRecord } from './leaders/election.ts';
 
 /** A topology change in progress. `members`, `copies` and `ranges` describe the target layout. */
@@ -39,6 +40,8 @@ export interface TopologyRecord {
   readonly copies?: Copies | undefined;
   readonly ranges?: Ranges | undefined;
   readonly change?: TopologyChange | undefined;
+  /** `TopologyManager.change` maintains it. An older gateway's update drops it, and it then starts over. */
+  readonly moved?: MoveLog | undefined;
   /** Absent until the first election. Other updates preserve it. */
   readonly leaders?: LeaderRecord | undefined;
   /** The partitioners that keyspaces move to in the next change, by keyspace ID. Other updates preserve it. */

@@ -10,6 +10,7 @@ import type { PlacedKey } from '../../replication/coordinator/plan.ts';
 import { readCovering } from '../../replication/coordinator/read/read-covering.ts';
 import { read } from '../../replication/coordinator/read/read.ts';
 import { StoreError } from '../../base/errors.ts';
+import { nextMoveLog } from '../../replication/placement/move-log.ts';
 import { majority } from '../../replication/placement/quorum.ts';
 import type { Decision } from '../../replication/paxos/proposer.ts';
 import type { CellRef } from '../../replication/replica/replica.ts';
@@ -132,8 +133,10 @@ export class TopologyManager {
         // A change that is already in progress can always be paused, canceled or finished.
         attempt.needsFence = !mayStart && !stored?.change && next?.epoch !== stored?.epoch;
         if (attempt.needsFence) return stored;
-        if (!next || next === stored) return next;
-        return { queued: stored?.queued, ...next, leaders: next.leaders ?? stored?.leaders };
+        if (!stored || !next || next === stored) return next;
+        const isSameEpoch = next.epoch === stored.epoch;
+        const moved = isSameEpoch ? stored.moved : nextMoveLog(topologyOf(stored), stored.moved);
+        return { queued: stored.queued, ...next, moved, leaders: next.leaders ?? stored.leaders };
       });
       if (!record) continue;
       if (!attempt.needsFence) return record;

@@ -149,7 +149,7 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
     while (managerOf(world.gateways[1]).current.change) await world.sleep(100);
   };
 
-  test.each(['sees every stage'])(
+  test.each(['sees every stage', 'misses the whole move'])(
     'a subscription follows its range to other replicas if its gateway %s',
     (mode) =>
       onSix(async ({ world, here, put, owners }) => {
@@ -186,6 +186,29 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
       await world.sleep(500);
       expect(followed.map(keysOf)).toEqual([[`${mine}1`], [`${mine}1`]]);
       expect(here.feed.hub.replicas.toSorted()).toEqual(old);
+    }));
+
+  test('after unseen splits and a move away and back, only the keys that moved get a gap', () =>
+    onSix(async ({ world, here, there, put, owners }) => {
+      const open = [...(await subscribe(here, mine)), ...(await subscribe(here, far))];
+      const cursors = open.map(({ cursor }) => cursor);
+      world.network.block(here.name, 'current');
+      for (const at of '1239abcd') await edit(world, (ranges) => splitAt(ranges, at));
+      const { point } = managerOf(there).current.ranges['t/k'][0];
+      await moveAway(world, owners(mine));
+      await finish(world);
+      await edit(world, (ranges) => moveTo(ranges, '', point));
+      await finish(world);
+      await put(`${far}1`);
+      world.network.unblock(here.name, 'current');
+      await world.sleep(2_000);
+      const resumed = [
+        ...(await subscribe(here, mine, cursors)),
+        ...(await subscribe(here, far, cursors.slice(2))),
+      ];
+      await world.sleep(3_000);
+      for (const followed of [open, resumed])
+        expect(followed.map(keysOf)).toEqual([[gap], [gap], [`${far}1`], [`${far}1`]]);
     }));
 
   test('a cursor from just after a split resumes without a gap at a gateway that is behind', () =>
