@@ -1,4 +1,3 @@
-import type { ScanDuty } from '../../gossip/scan-duty.ts';
 import type { CellRef } from '../../replica/cell-ref.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { keysAtOnce } from '../../../base/runtime/heap.ts';
@@ -17,7 +16,8 @@ export interface HandoffDeps {
   readonly metrics: Metrics;
   readonly settings: HintSettings;
   readonly stats: HintStats;
-  readonly duty: Pick<ScanDuty, 'isOnDuty'>;
+  /** See `ScanDuty`. */
+  readonly duty: { readonly isOnDuty: boolean };
   readonly replicas: readonly HandoffReplica[];
   /** Reports whether the replica holds data in the current topology. */
   readonly holdsData: (replica: string) => boolean;

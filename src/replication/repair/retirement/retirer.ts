@@ -8,7 +8,6 @@ import type { Log } from '../../../base/runtime/log.ts';
 import { repeat, type Loop } from '../../../base/runtime/loop.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { Random } from '../../../base/runtime/random.ts';
-import type { ScanDuty } from '../../gossip/scan-duty.ts';
 import { refIn, type RepairKeyspace } from '../anti-entropy/repair-keyspace.ts';
 import type { DivergentKey, ReadRepair } from '../read-repair.ts';
 import { lwwDelayMs } from './deletion-marker.ts';
@@ -29,7 +28,8 @@ export interface RetirerDeps {
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly duty: Pick<ScanDuty, 'isOnDuty'>;
+  /** See `ScanDuty`. */
+  readonly duty: { readonly isOnDuty: boolean };
   readonly repair: Pick<ReadRepair, 'scheduleMany'>;
   readonly replicas: readonly RetirementReplica[];
   /** Resolves to undefined if the keyspace was dropped. Rejects if that cannot be determined. */
