@@ -39,12 +39,12 @@ test('a key prefix applies to overflow entries', async () => {
     expect(keysOf(await find({ ...conditions, keyPrefix: 'a/' }))).toEqual(['a/1', 'a/2']);
 });
 
-test('a query reports a key of its prefix as load, and refuses a prefix that no key can have', async () => {
+test('a query reports its prefix as load, and refuses a prefix that no key can have', async () => {
   const { find, bench } = await withKeys(['/n'], { n: 1 });
   const reported = [];
   bench.gateway.cluster.onKeyAccess(({ name }, key) => name === 'tasks' && reported.push(key));
   for (const keyPrefix of ['b/', 'c/']) await find({ keyPrefix });
-  expect(reported).toEqual(['b/1', 'c/']);
+  expect(reported).toEqual(['b/', 'c/']);
   expect(await rejectionOf(find({ keyPrefix: 'a\0' }))).toMatchObject({
     code: 'BAD_USER_INPUT',
     details: { field: 'keyPrefix' },

@@ -373,13 +373,8 @@ async function readIndex(
   const { merges } = policies[keyspace.conflicts];
   const options = { ...scan, plan: readOptions.plan, selection, merges, resolve };
   try {
-    const placed = cluster.placeScan(keyspace, prefixBounds(scan.keyPrefix));
-    const page = await withPageErrors(readOptions, findPage(coordinator, placed, options));
-    // The balancer learns of any one row, so that it can split a busy prefix between its keys.
-    const row = page.rows[Math.floor(coordinator.clock.monotonicMs()) % page.rows.length];
-    const key = row?.key ?? scan.keyPrefix;
-    if (placed.splitKeys && key !== '') cluster.placeClientKey(keyspace, key);
-    return page;
+    const placed = cluster.placeRange(keyspace, prefixBounds(scan.keyPrefix));
+    return await withPageErrors(readOptions, findPage(coordinator, placed, options));
   } catch (error) {
     if (error instanceof StoreError && error.code === 'INDEX_BUILDING')
       deps.onIndexBuilding(keyspace);
