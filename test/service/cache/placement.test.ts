@@ -167,10 +167,11 @@ test.each(kinds)(
   'a %s is not kept while a poll without its partition is on its way',
   async (kind) => {
     const { bench, start, read, warm, there, run, clock } = await openBoards(3);
-    await warm(kind, [boards[0]]);
+    const others = boards.toSpliced(1, 1);
+    await warm(kind, others);
     await clock.advance(1);
     for (const replica of bench.replicas) replica.only('poll', { afterMs: 15 });
-    const polling = start(kind, boards[0]);
+    const polling = Promise.all(others.map((prefix) => start(kind, prefix)));
     await read(kind, boards[1]);
     await there.put(`${boards[1]}2`, { group: 2 });
     await run(polling);
