@@ -4,10 +4,9 @@ import {
   regionQuorumsOf,
   type RegionQuorums,
 } from '../../../replication/coordinator/region-quorum.ts';
-import { StoreError } from '../../../base/errors.ts';
 import type { Topology } from '../../../replication/placement/membership.ts';
 import type { Placement } from '../../../replication/placement/placement.ts';
-import { placementsOf } from '../../metadata/cluster/placements.ts';
+import { placementsOf, unlessRejected } from '../../metadata/cluster/placements.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { levels, type LevelName } from '../../metadata/levels.ts';
 import { policies } from '../../metadata/policies.ts';
@@ -129,14 +128,4 @@ function replicaSetsOf(
     sets.set(regions ? layoutIdOf(regions) : targets.join('\0'), { targets, regions });
   }
   return sets;
-}
-
-/** Placement throws RangeError for a keyspace with more copies than this gateway's topology has members. */
-function unlessRejected<T>(compute: () => T): T | undefined {
-  try {
-    return compute();
-  } catch (error) {
-    if (error instanceof StoreError || error instanceof RangeError) return undefined;
-    throw error;
-  }
 }
