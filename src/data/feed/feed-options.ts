@@ -4,34 +4,27 @@ import type { Signer } from '../service/signing/signer.ts';
 import type { Caller, Entry, Store } from '../service/store.ts';
 import type { Topology } from '../../replication/placement/membership.ts';
 import type { MoveLog } from '../../replication/placement/move-log.ts';
-import type { Placement } from '../../replication/placement/placement.ts';
-import type { ChangeSource } from '../../replication/replica/change-source.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { heapShareBytes } from '../../base/runtime/heap.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
+import type { HolderDeps } from './keyspaces/holders.ts';
 import type { FollowerLimits } from './keyspaces/keyspace-follower.ts';
 import type { LiveQueryLimits } from './live/contract.ts';
 import type { SubscriptionLimits } from './subscription/contract.ts';
 
-export interface FeedDeps {
+export interface FeedDeps extends HolderDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
   readonly signer: Signer;
-  /** Returns one source for each current replica. */
-  readonly sources: () => readonly ChangeSource[];
   readonly store: Pick<Store, 'keyspace' | 'get' | 'getMany' | 'range' | 'find'>;
-  /** Returns the placement that requests use. Default: every source holds every key. */
-  readonly placementOf?: (keyspace: Keyspace) => Placement;
   /** Returns the IDs of the key's primaries. */
   readonly replicasOf: (keyspace: Keyspace, key: string) => readonly string[];
   /** Returns the key's regional quorums, or undefined if its keyspace has no regions. Default: always undefined. */
   readonly regionsOf?: (keyspace: Keyspace, key: string) => RegionQuorums | undefined;
-  /** Reports whether a replica is in another region than this gateway. Default: false. */
-  readonly isRemote?: (replica: string) => boolean;
   /** This gateway's region. */
   readonly region?: string | undefined;
   /** Reports whether a replica can serve reads. Default: true. */

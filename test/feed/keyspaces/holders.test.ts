@@ -172,6 +172,20 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
       }),
   );
 
+  test('a subscription follows its keys to every replica when they are hashed', () =>
+    onSix(async ({ world, here, put }) => {
+      const followed = await subscribe(here, mine);
+      await edit(world, () => []);
+      await finish(world);
+      await world.sleep(2_000);
+      followed.forEach(keysOf);
+      const keys = Array.from({ length: 8 }, (_, nth) => `${mine}${nth}`);
+      for (const key of keys) await put(key);
+      await world.sleep(500);
+      expect(followed.map((one) => keysOf(one).toSorted())).toEqual([keys, keys]);
+      expect(here.feed.hub.replicas).toHaveLength(6);
+    }));
+
   test('a subscription returns to the old replicas when a move is canceled', () =>
     onSix(async ({ world, here, there, put, owners }) => {
       const followed = await subscribe(here, mine);

@@ -2,11 +2,18 @@ import { StoreError } from '../../../base/errors.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
 import type { Placement } from '../../../replication/placement/placement.ts';
 import type { RegionLayout } from '../../../replication/placement/regions.ts';
+import type { ChangeSource } from '../../../replication/replica/change-source.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
-import type { FeedDeps } from '../feed-options.ts';
 import { listedKeys, type Selector } from '../selector.ts';
 
-type Deps = Pick<FeedDeps, 'placementOf' | 'sources' | 'isRemote'>;
+export interface HolderDeps {
+  /** Returns one source for each current replica. */
+  readonly sources: () => readonly ChangeSource[];
+  /** Returns the placement that requests use. Default: every source holds every key. */
+  readonly placementOf?: (keyspace: Keyspace) => Placement;
+  /** Reports whether a replica is in another region than this gateway. Default: false. */
+  readonly isRemote?: (replica: string) => boolean;
+}
 
 /** The primaries of some partitions. */
 interface Owners {
@@ -25,7 +32,7 @@ export interface HolderChange {
  * or missing from this gateway's configuration, so that the subscription's cursor keeps its place in that log.
  */
 export class Holders {
-  readonly #deps: Deps;
+  readonly #deps: HolderDeps;
   readonly #selector: Selector;
   #placement: Placement | undefined;
   #owners: Owners;
@@ -33,7 +40,7 @@ export class Holders {
   #replicas: readonly string[];
 
   /** Throws QUORUM_UNAVAILABLE if this gateway's topology cannot place the keyspace. */
-  constructor(deps: Deps, keyspace: Keyspace, selector: Selector) {
+  constructor(deps: HolderDeps, keyspace: Keyspace, selector: Selector) {
     this.#deps = deps;
     this.#selector = selector;
     this.#placement = deps.placementOf?.(keyspace);
