@@ -130,6 +130,7 @@ async function repairRestoredRows(world: World): Promise<void> {
   // Only voting replicas are scanned, and a killed gateway keeps its readmission lease for a minute.
   for (let second = 0; second < 120 && !cluster.members.every(({ votes }) => votes); second += 1)
     await world.sleep(1_000);
-  for (const keyspace of await repair.keyspaces()) await repair.antiEntropy.pass(keyspace, {});
+  for (const keyspace of await repair.keyspaces())
+    await repair.antiEntropy.pass(keyspace, { bystanders: keyspace.voters?.() });
   await world.sleep(30_000);
 }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { keyspaceId } from '../../src/data/topology/range-edits.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
 import { connect, failure } from '../graphql/models/push/support.ts';
 import { Bench } from '../support/bench.ts';
 
@@ -81,11 +82,31 @@ describe('a home', () => {
     expect([...new Set(firsts)].sort()).toEqual(replicasOf(bench.gateway, note));
   });
 
+  test.each([
+    ['a round of anti-entropy', ({ loop }) => loop.round()],
+    ['a repair', ({ antiEntropy }) => antiEntropy.run({ keyspace: 'Note' })],
+  ])('is not the only place where %s looks for misplaced rows', async (_, repair) => {
+    const { bench, here, push, keyspace, holders } = await cluster(6);
+    await push(model('Note'));
+    await bench.run(here.put('Note', 'a', { n: 1 }));
+    await bench.quiet();
+    const note = await keyspace();
+    const stranger = bench.replicas.find(({ id }) => !holders().includes(id));
+    const { ref, convergence } = bench.place(note, 'a');
+    const cell = bench.held(bench.holders(note, 'a')[0], note, 'a');
+    const options = { deadlineMs: Infinity };
+    await bench.run(joinInto(stranger, { ref, cell, convergence }, options));
+    await bench.run(repair(bench.gateway.repair));
+    expect(await bench.run(stranger.hasHintFor(ref, options))).toBe(true);
+  });
+
   test('is not given while an older gateway runs, which could not find it', async () => {
     const { bench, push, keyspace } = await cluster(6);
     const lockouts = connectOlderGateway(bench);
     const { changes } = await push(`${model('Note')} ${model('Log', 'partitioner: RANGE')}`);
-    expect(changes.filter(({ description }) => description.startsWith('Hash Note'))).toHaveLength(1);
+    expect(changes.filter(({ description }) => description.startsWith('Hash Note'))).toHaveLength(
+      1,
+    );
     const plain = await bench.keyspace('plain', { partitioner: 'RANGE' });
     expect(await keyspace()).toMatchObject({ partitioner: 'CONSISTENT_HASH' });
     expect([(await keyspace('Log')).hasHome, plain.hasHome]).toEqual([undefined, undefined]);

@@ -74,10 +74,11 @@ const hintCheckTimeoutMs = 5_000;
 /** Creates the anti-entropy and tombstone components without starting their loops. */
 export function assembleRepair(deps: RepairDeps): AssembledRepair {
   const { clock, random, log, metrics, owner, cluster, directory, settings } = deps;
+  const voters = () => cluster.members.filter(({ votes }) => votes);
   const toRepairKeyspace = (keyspace: Keyspace): RepairKeyspace => {
     const settle = (key: string, above: number) =>
       finishRound(deps, cluster.placeKey(keyspace, key), { above });
-    const view = { ...cluster.repairView(keyspace), settle };
+    const view = { ...cluster.repairView(keyspace), settle, voters };
     const markChosen = (key: string) => markLate(deps, cluster.placeKey(keyspace, key));
     return {
       ...view,

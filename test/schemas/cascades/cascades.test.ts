@@ -228,9 +228,13 @@ describe('while a replica is down', () => {
         await site.fill(records);
         for (const server of world.servers.slice(1)) server.crash();
         await site.move('Card', 'a1', 'b', { level: 'ONE' });
+        // The write is forwarded after its acknowledgment.
+        await site.settle();
         for (const server of world.servers.slice(1)) server.recover();
         await site.settle(10_000);
         await site.at().push(boards());
+        // A background read could otherwise repair the other replicas.
+        world.servers[0].crash();
         await site.settle(45_000);
         await deleteWithoutReplica(site);
         expect((await site.records('Card', 'QUORUM')).a1).toEqual({ boardId: 'a' });

@@ -8,6 +8,7 @@ import { refIn } from '../../../src/replication/repair/anti-entropy/repair-keysp
 import { toEntry } from '../../../src/data/service/entry.ts';
 import type { Caller, Store } from '../../../src/data/service/store.ts';
 import {
+  editAfterMove,
   importAfterPartialPurge,
   listAcrossSplit,
   listOfOnlyChild,
@@ -15,6 +16,7 @@ import {
 import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
+import { onOldReplicas } from './feeds.ts';
 import { withOverrides } from './stores.ts';
 import { finish } from '../../../src/base/runtime/time-slices.ts';
 
@@ -257,5 +259,11 @@ export const applicationControls: readonly Control[] = [
     },
     script: listAcrossSplit,
     defects: missingSecondHalf,
+  },
+  {
+    name: "a page's subscription stays on the old replicas",
+    ...{ scenario: 'application-growing', violation: /to Task .* is silent about update/ },
+    script: editAfterMove,
+    defects: () => ({ feedTopology: onOldReplicas }),
   },
 ];

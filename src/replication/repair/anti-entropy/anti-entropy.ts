@@ -73,6 +73,8 @@ export interface PassOptions extends RepairOptions {
   /** Approximate number of rows per replica that one statement should cover. */
   readonly segmentRows?: number;
   readonly from?: number;
+  /** The members that are searched for misplaced rows, besides the primaries. Default: none. */
+  readonly bystanders?: readonly Replica[] | undefined;
   /** Shared with concurrent passes. Default: limits for this pass alone. */
   readonly limits?: RepairLimits;
   /** Called after each segment with the first unfinished step. Return false to stop the pass. */
@@ -129,7 +131,8 @@ export class AntiEntropy {
         options.onProgress?.({ keyspace, done: stepsDone + reached, total, summary: tally });
         return true;
       };
-      await this.pass(keyspace, { ...options, replica: scope.replica, onSegment });
+      const bystanders = scope.replica === undefined ? keyspace.voters?.() : [];
+      await this.pass(keyspace, { ...options, replica: scope.replica, bystanders, onSegment });
       stepsDone += stepCount(keyspace);
     }
     tally.elapsedMs = clock.monotonicMs() - startMs;
@@ -241,7 +244,7 @@ export class AntiEntropy {
     },
   ): Promise<ReadonlyMap<Replica, ReadonlyMap<number, BucketDigest>>> {
     const request = bucketRequest(keyspace, tokens);
-    const replicas = new Set([...options.primaries.values()].flat());
+    const replicas = new Set([...options.primaries.values(), options.bystanders ?? []].flat());
     const digests = await Promise.all(
       [...replicas].map(async (replica) => {
         try {

@@ -32,6 +32,8 @@ export interface RepairKeyspace {
   primariesOf(partition: number): readonly Replica[];
   /** Returns the primaries that the partition is moving to; empty if it is not moving. */
   joiningReplicasOf(partition: number): readonly Replica[];
+  /** Returns the voting members. Even one that is no primary can hold misplaced rows. */
+  readonly voters?: () => readonly Replica[];
   readonly regionLayouts?: Placement['regionLayouts'];
   partitionOf(key: string): number;
   /** Runs a consensus round on the key with a ballot greater than `above`; see `AbandonedPromises`. */

@@ -8,7 +8,7 @@ import type { Random } from '../../../base/runtime/random.ts';
 import { inSlice } from '../../../base/runtime/time-slices.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import { stepCount, type RepairKeyspace } from './repair-keyspace.ts';
-import { agreedSummary, takeSurvey, type Survey } from './survey.ts';
+import { agreedSummary, bystandersWithRows, takeSurvey, type Survey } from './survey.ts';
 import type { TombstoneReaper } from './tombstone-reaper.ts';
 
 export interface RepairLoopDeps {
@@ -114,7 +114,8 @@ export class RepairLoop {
 
   async #repairIfDue(keyspace: RepairKeyspace, survey: Survey): Promise<void> {
     const { clock, owner, everyMs, antiEntropy, reaper } = this.#deps;
-    if (await inSlice(clock, () => this.#isSettled(survey, keyspace))) return;
+    const bystanders = await inSlice(clock, () => bystandersWithRows(survey, keyspace));
+    if (bystanders.length === 0 && this.#isSettled(survey, keyspace)) return;
     const steps = stepCount(keyspace);
     const leaseMs = Math.min(maxLeaseMs, Math.max(minLeaseMs, everyMs));
     const row = { tenant: keyspace.tenant, storageName: keyspace.storageName };
@@ -130,6 +131,7 @@ export class RepairLoop {
     let reached = from;
     const summary = await antiEntropy.pass(keyspace, {
       from,
+      bystanders,
       share: dutyCycle,
       skipJoiningReplicas: true,
       // Each checkpoint also renews the lease, so a pass that stalls loses it.

@@ -42,7 +42,7 @@ export function agreedSummary(
   survey: Survey,
   keyspace: RepairKeyspace,
 ): Pick<KeyspaceSummary, 'rows' | 'deadSinceMs'> | undefined {
-  const groups = Array.from({ length: keyspace.partitions }, (_, at) => keyspace.primariesOf(at));
+  const groups = primariesByPartition(keyspace);
   const holders = new Set(groups.flat().map(({ id }) => id));
   const reports = [...holders].filter((id) => survey.has(id)).map((id) => survey.get(id));
   if (reports.includes(undefined)) return undefined;
@@ -53,6 +53,22 @@ export function agreedSummary(
   return first.rows === 0 || groups.every(({ length }) => length === holders.size)
     ? first
     : undefined;
+}
+
+/** Returns the surveyed members that are no primary of the keyspace, and yet may hold rows of it. */
+export function bystandersWithRows(survey: Survey, keyspace: RepairKeyspace): readonly Replica[] {
+  const mayHoldRows = ({ id }: Replica): boolean => {
+    const report = survey.get(id);
+    return report ? (report.get(nameOf(keyspace)) ?? empty).digest !== '' : survey.has(id);
+  };
+  const holders = new Set(primariesByPartition(keyspace).flat());
+  return (keyspace.voters?.() ?? []).filter(
+    (member) => !holders.has(member) && mayHoldRows(member),
+  );
+}
+
+function primariesByPartition(keyspace: RepairKeyspace): readonly (readonly Replica[])[] {
+  return Array.from({ length: keyspace.partitions }, (_, at) => keyspace.primariesOf(at));
 }
 
 const empty = { rows: 0, digest: '', deadSinceMs: undefined };
