@@ -1,5 +1,8 @@
 import type { Scenario } from './scenario.ts';
-import { applicationGrowing } from './workloads/application/growing.ts';
+import {
+  applicationGrowing,
+  applicationGrowingInRegions,
+} from './workloads/application/growing.ts';
 import { application } from './workloads/application/scenario.ts';
 import { availability } from './workloads/availability.ts';
 import { causal } from './workloads/causal.ts';
@@ -133,4 +136,5 @@ export const scenarios: readonly Scenario[] = [
   validatedReads,
   application,
   applicationGrowing,
+  applicationGrowingInRegions,
 ];

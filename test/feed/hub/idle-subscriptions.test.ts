@@ -14,7 +14,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 import { chain, changeOf } from '../support.ts';
 
 const nowhere = { incarnation: 'i', seen: '1:1:' };
-const heldBy = (...replicas: string[]) => ({ replicas, of: () => replicas });
+const heldBy = (...replicas: string[]) => ({ former: [], replicas, of: () => replicas });
 
 /** A fake change log that counts its reads. */
 class CountedLog implements ChangeSource {

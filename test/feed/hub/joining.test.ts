@@ -19,7 +19,7 @@ function attach() {
   const random = seededRandom(1);
   const hub = new Hub({ clock, random, log: silentLog, sources, maxQueuedCatchUps: 1 });
   const selector = { tenant: 'acme', storageName: 'carts', from: '' };
-  const subscriber = { selector, holders: { replicas: ['replica-1'] }, onJoined() {} };
+  const subscriber = { selector, holders: { replicas: ['replica-1'], former: [] }, onJoined() {} };
   hub.attach(subscriber);
   return { clock, joined: hub.waitUntilJoined(subscriber, 3_000), respond: () => resolve(session) };
 }

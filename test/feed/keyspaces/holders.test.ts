@@ -161,7 +161,11 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
         await put(`${mine}1`);
         world.network.unblock(here.name, 'current');
         await world.sleep(3_000);
-        for (const followed of moving) expect(keysOf(followed)).toContain(gap);
+        const isSeamless = consistency === 'ONE' && mode === 'sees every stage';
+        for (const lines of moving.map(keysOf))
+          expect(isSeamless ? lines : lines.filter((line) => line === gap).slice(0, 1)).toEqual([
+            isSeamless ? `${mine}1` : gap,
+          ]);
         for (const key of [`${mine}2`, `${far}2`]) await put(key);
         await world.sleep(500);
         expect([...moving, ...staying].map(keysOf)).toEqual(
@@ -221,8 +225,27 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
         ...(await subscribe(here, far, cursors.slice(2))),
       ];
       await world.sleep(3_000);
-      for (const followed of [open, resumed])
-        expect(followed.map(keysOf)).toEqual([[gap], [gap], [`${far}1`], [`${far}1`]]);
+      const moved = consistency === 'ONE' ? [] : [gap];
+      expect(open.map(keysOf)).toEqual([[gap], [gap], [`${far}1`], [`${far}1`]]);
+      expect(resumed.map(keysOf)).toEqual([moved, moved, [`${far}1`], [`${far}1`]]);
+    }));
+
+  test('a cursor from before a move away and back misses no write in between', () =>
+    onSix(async ({ world, here, there, put, owners }) => {
+      const open = await subscribe(here, mine);
+      const cursors = open.map(({ cursor }) => cursor);
+      await Promise.all(open.map(({ events }) => events.return()));
+      const { point } = rangesIn(managerOf(there).current, keyspaceOf(world))[0];
+      await moveAway(world, owners(mine));
+      await finish(world);
+      await put(`${mine}1`);
+      await edit(world, (ranges) => moveTo(ranges, '', point));
+      await finish(world);
+      const resumed = await subscribe(here, mine, cursors);
+      await world.sleep(3_000);
+      const expected = consistency === 'ONE' ? `${mine}1` : gap;
+      expect(resumed.map((one) => keysOf(one)[0])).toEqual([expected, expected]);
+      expect(here.feed.hub.replicas.toSorted()).toEqual(owners(mine));
     }));
 
   test('a cursor from just after a split resumes without a gap at a gateway that is behind', () =>

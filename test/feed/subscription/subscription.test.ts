@@ -22,7 +22,7 @@ async function subscribed(need: number, options = {}) {
     ...clock,
   });
   const subscription = new Subscription({
-    holders: { replicas },
+    holders: { replicas, former: [] },
     hub: {
       attach: (subscriber) => replicas.forEach((replica) => subscriber.onJoined(replica, position)),
       waitUntilJoined: async () => replicas.length,

@@ -12,7 +12,9 @@ import { withAllRanges } from '../../../src/data/topology/range-edits.ts';
 import {
   startChange,
   cancelChange,
+  markAutomatic,
   setPaused,
+  withoutAutomaticChange,
   type TopologyRecord,
 } from '../../../src/data/topology/record.ts';
 import type { TopologyManager } from '../../../src/data/topology/topology-manager.ts';
@@ -99,20 +101,31 @@ export class Moves {
 
   /** Starts a move to the first `count` replicas, unless they are members. Call it while no fault or change is active. */
   async grow(count: number): Promise<void> {
+    await this.#announce(this.#growth(count));
+  }
+
+  /** Like `grow`, but makes one attempt at any time. */
+  async tryToGrow(count: number): Promise<void> {
+    await this.#managers[0]?.change(this.#growth(count)).catch(() => undefined);
+  }
+
+  #growth(count: number): Modify {
     const plan = `plan ${++this.#plans}`;
     const to = this.#world.servers
       .slice(0, count)
       .map(({ id, replica: { region } }) => ({ id, ...(region && { region }) }));
-    await this.#announce((found) =>
-      found.change || found.members.length >= count
-        ? undefined
-        : startChange(found, { plan, to, lost: [] }),
-    );
+    return (found) => {
+      const record = withoutAutomaticChange(found);
+      if (record.change || record.members.length >= count) return undefined;
+      return startChange(record, { plan, to, lost: [] });
+    };
   }
 
-  /** Like `grow`, but replaces the ranges of keyspaces. */
+  /** Like `grow`, but replaces the ranges of keyspaces, as the balancer does. */
   async recut(edits: readonly (readonly [Keyspace, readonly KeyRange[]])[]): Promise<void> {
-    await this.#announce((found) => (found.change ? undefined : withAllRanges(found, edits)));
+    await this.#announce((found) =>
+      found.change ? undefined : markAutomatic(withAllRanges(found, edits)),
+    );
   }
 
   /** Resumes the move, and pauses it again before the work of `stage` begins. The stage `undefined` is its end. */

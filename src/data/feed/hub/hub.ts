@@ -55,6 +55,8 @@ interface Followed {
   readonly filter: ReplicaFilter;
   /** The members that have not joined the tail yet. Avoids scanning all members after every window. */
   readonly unjoined: Set<Member>;
+  /** The members whose keys have left the replica, with the number of reads that had started by then. */
+  readonly leaving: Map<Member, number>;
   cancelLinger?: Cancel | undefined;
 }
 
@@ -218,8 +220,12 @@ export class Hub {
   #follow(member: Member, replicas: readonly string[]): void {
     for (const replica of member.readsAtAttach.keys())
       if (!replicas.includes(replica)) this.#leave(member, replica);
-    for (const replica of replicas)
+    for (const replica of replicas) {
       if (!member.readsAtAttach.has(replica)) this.#enter(member, replica);
+      const leaving = this.#followed.get(replica)?.leaving;
+      if (!member.subscriber.holders.former.includes(replica)) leaving?.delete(member);
+      else if (!leaving?.has(member)) leaving?.set(member, this.#readsStarted(replica));
+    }
     member.onTailChange();
   }
 
@@ -227,6 +233,7 @@ export class Hub {
     const followed: Followed = this.#followed.get(replica) ?? {
       filter: new ReplicaFilter(() => this.#registry.bloomFilter),
       unjoined: new Set(),
+      leaving: new Map(),
     };
     this.#followed.set(replica, followed);
     followed.cancelLinger?.();
@@ -242,6 +249,7 @@ export class Hub {
     member.joined.delete(replica);
     const followed = this.#followed.get(replica);
     followed?.unjoined.delete(member);
+    followed?.leaving.delete(member);
     followed?.filter.remove(member.subscriber.selector);
     if (followed?.filter.isEmpty)
       followed.cancelLinger ??= clock.after(lingerMs, () => this.#forget(replica));
@@ -254,11 +262,14 @@ export class Hub {
   }
 
   #enqueueJoin(member: Member, replica: string): void {
-    const tail = this.#tails.get(replica);
     member.joined.delete(replica);
-    member.readsAtAttach.set(replica, tail?.readsStarted ?? this.#lastRead);
+    member.readsAtAttach.set(replica, this.#readsStarted(replica));
     this.#followed.get(replica)?.unjoined.add(member);
-    tail?.wake();
+    this.#tails.get(replica)?.wake();
+  }
+
+  #readsStarted(replica: string): number {
+    return this.#tails.get(replica)?.readsStarted ?? this.#lastRead;
   }
 
   #startTail(replica: string): void {
@@ -363,6 +374,8 @@ export class Hub {
       }
       case 'end':
         this.#dispatched.set(replica, item.position);
+        for (const [{ subscriber, joined }, reads] of this.#followed.get(replica)?.leaving ?? [])
+          if (item.windowStart > reads && joined.has(replica)) subscriber.onFormerLogRead(replica);
         return this.#join(replica, item.position, item.windowStart);
       case 'gap':
         this.#dispatched.set(replica, item.position);

@@ -6,7 +6,7 @@ import type { Selector } from '../selector.ts';
 export interface Subscriber {
   readonly selector: Selector;
   /** Call `Hub.relocate` after they have changed. */
-  readonly holders: Pick<Holders, 'replicas' | 'of'>;
+  readonly holders: Pick<Holders, 'replicas' | 'former' | 'of'>;
   /**
    * Called when the subscriber joins the replica's tail, and again after each `Hub.rejoin`. Every change after
    * `position` will be delivered.
@@ -14,6 +14,11 @@ export interface Subscriber {
   onJoined(replica: string, position: ChangePosition): void;
   /** If `early` is true, the change is ahead of its log order and does not advance the position. */
   deliver(replica: string, change: Change, early: boolean): void;
+  /**
+   * Called after each window of a former holder's log, once every change from before the move has been dispatched. The
+   * subscriber leaves that replica when it has handled them.
+   */
+  onFormerLogRead(replica: string): void;
   /** Called when part of the replica's log is missing. Changes continue from `position`. */
   onGap(replica: string, reason: string, position: ChangePosition): void;
 }

@@ -30,6 +30,9 @@ export interface HolderChange {
 /**
  * The replicas that hold the keys of one subscription, which reads only their logs. They include a replica that is down
  * or missing from this gateway's configuration, so that the subscription's cursor keeps its place in that log.
+ *
+ * At ONE, they also include former holders until the subscription has read their logs. Copied rows are not logged, so a
+ * write from before a move is in no other log.
  */
 export class Holders {
   readonly #deps: HolderDeps;
@@ -37,6 +40,7 @@ export class Holders {
   #placement: Placement | undefined;
   #owners: Owners;
   #isLocal = false;
+  #former: readonly string[] = [];
   #replicas: readonly string[];
 
   /** Throws QUORUM_UNAVAILABLE if this gateway's topology cannot place the keyspace. */
@@ -68,8 +72,29 @@ export class Holders {
     this.#replicas = this.#inScope();
   }
 
-  /** Follows the current topology. If the keyspace's record is ahead of that, nothing changes until the next call. */
-  update(keyspace: Keyspace): HolderChange {
+  get former(): readonly string[] {
+    return this.#former;
+  }
+
+  /** Adds those of `replicas` that hold none of the keys as former holders. */
+  keep(replicas: Iterable<string>): void {
+    const others = new Set([...this.#former, ...replicas]);
+    this.#former = [...others].filter((id) => !this.#owners.replicas.includes(id));
+    this.#replicas = this.#inScope();
+  }
+
+  /** Drops a former holder. */
+  release(replica: string): HolderChange {
+    this.#former = this.#former.filter((id) => id !== replica);
+    this.#replicas = this.#inScope();
+    return { added: [], dropped: [replica] };
+  }
+
+  /**
+   * Follows the current topology. If the keyspace's record is ahead of that, nothing changes until the next call. With
+   * `keepsFormer`, it drops no replica.
+   */
+  update(keyspace: Keyspace, keepsFormer: boolean): HolderChange {
     const before = this.#replicas;
     try {
       this.#placement = this.#deps.placementOf?.(keyspace);
@@ -77,7 +102,8 @@ export class Holders {
       if (!(error instanceof StoreError)) throw error;
     }
     this.#owners = this.#findOwners();
-    const after = (this.#replicas = this.#inScope());
+    this.keep(keepsFormer ? before : []);
+    const after = this.#replicas;
     if (after === before) return { added: [], dropped: [] };
     return {
       added: after.filter((id) => !before.includes(id)),
@@ -86,7 +112,8 @@ export class Holders {
   }
 
   #inScope(): readonly string[] {
-    const { replicas } = this.#owners;
+    const { replicas: current } = this.#owners;
+    const replicas = this.#former.length > 0 ? [...current, ...this.#former] : current;
     return this.#isLocal ? replicas.filter((id) => !this.#deps.isRemote?.(id)) : replicas;
   }
 

@@ -26,7 +26,8 @@ const comparableEpochs = 3;
 /** One topology change after which data may be on other replicas. */
 export class MoveStep {
   readonly epoch: number;
-  readonly skipsEpochs: boolean;
+  /** True if the step may skip a JOINT stage, so that writes have gone to replicas that the gateway did not follow. */
+  readonly mayMissJoint: boolean;
   readonly #sinceEpoch: number;
   readonly #log: MoveLog | undefined;
   /** The sources and targets of both topologies; undefined if a whole move fits between the two. */
@@ -37,11 +38,12 @@ export class MoveStep {
   /** `log` is that of `after`. */
   constructor(before: Topology, after: Topology, log?: MoveLog) {
     this.epoch = after.epoch;
-    this.skipsEpochs = after.epoch > before.epoch + 1;
     this.#sinceEpoch = before.epoch;
     this.#log = log;
     // In epoch 0 the gateway knows only its configuration, which need not say where data is.
     const isComparable = before.epoch > 0 && after.epoch - before.epoch <= comparableEpochs;
+    const mayBePast = before.move?.stage === 'FILL' || after.move?.stage === 'NEW';
+    this.mayMissJoint = after.epoch > before.epoch + 1 && (!isComparable || mayBePast);
     this.#layouts = isComparable ? [before, after].flatMap(layoutsOf) : undefined;
   }
 
@@ -90,7 +92,8 @@ export class MoveHistory {
   /** Records a change of topology. Returns undefined if it cannot have put data on other replicas. */
   record(before: Topology, after: Topology): MoveStep | undefined {
     const step = new MoveStep(before, after, this.#log());
-    if (!step.skipsEpochs && (before.move?.stage ?? 'FILL') === 'FILL') return undefined;
+    if (after.epoch <= before.epoch + 1 && (before.move?.stage ?? 'FILL') === 'FILL')
+      return undefined;
     this.#steps.push(step);
     if (this.#steps.length > maxSteps) this.#completeFrom = this.#steps.shift()?.epoch ?? 0;
     return step;

@@ -103,6 +103,11 @@ export class LiveQuery<T> implements Subscriber {
     if (move.needsGap) this.#restart('moved');
   }
 
+  onFormerLogRead(replica: string): void {
+    if (this.#run?.hasCaughtUpWith(replica))
+      this.onMove({ ...this.#options.holders.release(replica), needsGap: false });
+  }
+
   #isStale(cursor: FeedCursor | undefined): boolean {
     return (cursor?.staleAtMs ?? Infinity) <= this.#options.clock.nowMs();
   }

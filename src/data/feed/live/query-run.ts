@@ -90,6 +90,10 @@ export class QueryRun {
     if (this.#state !== 'new') this.#progress.relocate(change, this.#options.clock.nowMs());
   }
 
+  hasCaughtUpWith(replica: string): boolean {
+    return this.#isFollowing() && this.#progress.get(replica).state === 'live';
+  }
+
   onJoined(replica: string, position: ChangePosition): void {
     if (this.#state !== 'following') return;
     Object.assign(this.#progress.get(replica), { state: 'catching', target: position });

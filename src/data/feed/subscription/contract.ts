@@ -39,7 +39,7 @@ export type FeedMessage =
 /** The options of both a subscription to keys and a live query. */
 export interface CommonOptions {
   readonly hub: Hub;
-  readonly holders: Pick<Holders, 'replicas' | 'of'>;
+  readonly holders: Pick<Holders, 'replicas' | 'former' | 'of' | 'release'>;
   readonly memory?: FeedMemory;
   readonly clock: Clock;
   readonly log: Log;
@@ -50,6 +50,8 @@ export interface CommonOptions {
   readonly epoch: () => number;
   /** Whether any of the selected keys may have moved to other replicas since that epoch. */
   readonly hasMovedSince: (epoch: number) => boolean;
+  /** True if the logs that the subscription reads have every change since its cursor, wherever the keys have moved. */
+  readonly readsFormerLogs: boolean;
   /** True if the subscriber was following another keyspace with the same name. */
   readonly isReplacement: boolean;
   /** The key of `gapReasons` for a cursor that has none of the subscription's replicas. Default: `foreign`. */
@@ -63,7 +65,7 @@ export function openingGap(options: CommonOptions): string | undefined {
   const { holders, after, isReplacement, hasMovedSince, foreignGap = 'foreign' } = options;
   if (isReplacement) return 'replaced';
   if (!after) return undefined;
-  if (hasMovedSince(after.epoch)) return 'moved';
+  if (!options.readsFormerLogs && hasMovedSince(after.epoch)) return 'moved';
   return holders.replicas.some((replica) => after.points.has(replica)) ? undefined : foreignGap;
 }
 

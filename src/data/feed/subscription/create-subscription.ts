@@ -84,6 +84,10 @@ export function createSubscription(
   const hub = isLocal ? shared.localHub : shared.hub;
   const subscribedAtMs = after?.subscribedAtMs ?? clock.nowMs();
   const latest = (): Keyspace => generation.keyspace;
+  const hasMovedSince = (since: number): boolean =>
+    moves.mayHaveMovedSince(since, { keyspace: latest(), selector });
+  const hasMoved =
+    after !== undefined && moves.mayHaveMovedSince(after.epoch, { keyspace, selector });
   const common: CommonOptions = {
     hub,
     holders,
@@ -94,7 +98,8 @@ export function createSubscription(
     after,
     subscribedAtMs,
     epoch,
-    hasMovedSince: (since) => moves.mayHaveMovedSince(since, { keyspace: latest(), selector }),
+    hasMovedSince,
+    readsFormerLogs: level === 'ONE' && keepFormerHolders(deps, holders, { after, hasMoved }),
     isReplacement: resumed === 'replaced',
     foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
     isDropped: async () => (await store.keyspace(caller, name))?.storageName !== storageName,
@@ -113,17 +118,31 @@ export function createSubscription(
       (level === requested ? undefined : cannotStayRaisedError(deps, found, holders)) ??
       (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
     relocate(step) {
-      const { added, dropped } = holders.update(latest());
-      // Copies are not logged. A state that waits for more reports would wait forever, and the changes that are unread
-      // in a dropped log are in no other. At ONE, nothing is lost while the subscription only gains replicas in time.
-      const mayLose = step !== undefined && (level !== 'ONE' || step.skipsEpochs);
+      const { added, dropped } = holders.update(latest(), level === 'ONE');
+      // Copies are not logged, so a state that waits for more reports would wait forever. At ONE, nothing is lost if the
+      // subscription gains its replicas in time.
+      const mayLose = step !== undefined && (level !== 'ONE' || step.mayMissJoint);
       const needsGap =
         dropped.length > 0 || (mayLose && step.affects({ keyspace: latest(), selector }));
-      if (needsGap || added.length > 0)
+      if (needsGap || added.length + holders.former.length > 0)
         generation.subscription.onMove({ added, dropped, needsGap });
     },
   };
   return generation;
+}
+
+/**
+ * Adds the replicas that may have logged a change since the cursor. After a move, that can be any. Returns false if the
+ * cursor lists one that has left the configuration.
+ */
+function keepFormerHolders(
+  { sources }: FeedDeps,
+  holders: Holders,
+  { after, hasMoved }: { after: FeedCursor | undefined; hasMoved: boolean },
+): boolean {
+  const known = sources().map(({ id }) => id);
+  holders.keep(hasMoved ? known : known.filter((id) => after?.points.has(id)));
+  return after?.points.keys().every((id) => holders.replicas.includes(id)) ?? true;
 }
 
 function createSeen(

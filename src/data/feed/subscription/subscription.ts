@@ -30,7 +30,7 @@ const cellsIn = (step: FeedStep) => (step.kind === 'change' ? [step.change.cell]
  */
 export class Subscription<T> implements Subscriber {
   readonly selector: Selector;
-  readonly holders: Subscriber['holders'];
+  readonly holders: SubscriptionOptions<T>['holders'];
   readonly queue: EventQueue<T>;
   readonly #options: SubscriptionOptions<T>;
   readonly #progress: ProgressTracker;
@@ -105,6 +105,12 @@ export class Subscription<T> implements Subscriber {
     this.#takeBuffered((step) => move.dropped.includes(step.replica));
     hub.relocate(this);
     if (move.needsGap && (this.#started || !after)) this.#emitGap('moved');
+  }
+
+  onFormerLogRead(replica: string): void {
+    const isIdle = this.#inbox.length === 0 && !this.#busy;
+    if (isIdle && this.#progress.get(replica).state === 'live')
+      this.onMove({ ...this.holders.release(replica), needsGap: false });
   }
 
   onGap(replica: string, reason: string, position: ChangePosition): void {

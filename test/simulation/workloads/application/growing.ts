@@ -11,18 +11,12 @@ import type { World } from '../../world/world.ts';
 import { crossingMs } from '../regions/geography.ts';
 import { crossRetries, raceCascade, strandMove } from './episodes.ts';
 import { OpenPages } from './pages.ts';
-import {
-  application,
-  applicationOf,
-  firstPhase,
-  recover,
-  secondPhase,
-  setup,
-  traitsOf,
-} from './scenario.ts';
+import { application, applicationOf, firstPhase, recover, secondPhase, setup } from './scenario.ts';
 
 const cutsEveryMs = 400;
 const editsPerPhase = 12;
+/** Time for a round on the topology record to end, so that no change starts after a phase. */
+const roundMs = 1_000;
 
 const twoRegions = {
   replicas: 7,
@@ -41,7 +35,7 @@ export const applicationGrowing: Scenario = {
   guarantee: `${application.guarantee}, while its cluster grows and its models move`,
   checker: `${application.checker}; open pages stay live`,
   setting: { ...application.setting, replicas: 6, initialMembers: 3, requestMs: 900 },
-  vary: (seed) => (traitsOf(seed).hasRegions ? twoRegions : {}),
+  vary: undefined,
   setup: (world) => setup(world, { isScaled: true }),
   async clients(world) {
     const app = applicationOf(world);
@@ -57,8 +51,10 @@ export const applicationGrowing: Scenario = {
     await moves.grow(world.servers.length - 1);
     await moves.settle();
     await pages.close();
-    if (world.admit()) await app.pick([crossRetries, strandMove, raceCascade])(app, world);
-    await recover(world);
+    for (const episode of [crossRetries, app.pick([strandMove, raceCascade])]) {
+      if (world.admit()) await episode(app, world);
+      await recover(world);
+    }
     await app.insistOnPush('withoutDraft');
     await moves.settle();
   },
@@ -67,7 +63,7 @@ export const applicationGrowing: Scenario = {
     await pages.open();
     await secondPhase(world, {
       before: () => scatter(world),
-      alongside: () => [whileCutting(world, pages.edit(editsPerPhase))],
+      alongside: () => [whileCutting(world, pages.edit(editsPerPhase)), growSoon(world)],
     });
     await pages.close();
   },
@@ -82,12 +78,26 @@ export const applicationGrowing: Scenario = {
   },
 };
 
+export const applicationGrowingInRegions: Scenario = {
+  ...applicationGrowing,
+  name: 'application-growing-regions',
+  guarantee: `${applicationGrowing.guarantee}, in two regions`,
+  setting: { ...applicationGrowing.setting, ...twoRegions },
+};
+
 function idsOf(world: World, { name }: Keyspace): string[] {
   const { subjects } = applicationOf(world).history;
   return [...subjects.values()].flatMap(({ model, id }) => (model === name && id ? id : []));
 }
 
-/** Starts one change that splits and moves every model, or hashes it. */
+/** Adds the last replica, if it is missing. That replaces the balancer's change, in whichever stage it is. */
+async function growSoon(world: World): Promise<void> {
+  await applicationOf(world).think(5_000);
+  void new Moves(world).tryToGrow(world.servers.length);
+  await world.sleep(roundMs);
+}
+
+/** Starts one automatic change that splits and moves every model, or hashes it. */
 function scatter(world: World): Promise<void> {
   const app = applicationOf(world);
   const recut = (keyspace: Keyspace): readonly KeyRange[] => {
@@ -105,4 +115,5 @@ async function whileCutting(world: World, work: Promise<void>): Promise<void> {
   void cuts.run(cutsEveryMs);
   await work;
   cuts.stop();
+  await world.sleep(roundMs);
 }

@@ -40,7 +40,7 @@ interface Run {
 const runs = new WeakMap<World, Run>();
 
 /** Each combination of these occurs within 20 successive seeds. */
-export function traitsOf(seed: number) {
+function traitsOf(seed: number) {
   return {
     minimumWriteLevel: seed % 2 === 0 ? 'QUORUM' : 'ONE',
     hasRegions: seed % 5 === 0,
@@ -87,7 +87,8 @@ export const application: Scenario = {
 };
 
 export async function setup(world: World, { isScaled = false } = {}): Promise<void> {
-  const { minimumWriteLevel, hasRegions, losesDisks } = traitsOf(world.options.seed);
+  const { minimumWriteLevel, losesDisks } = traitsOf(world.options.seed);
+  const hasRegions = world.options.regions !== undefined;
   const app = new Application(new SimulatedDriver(world), world.randomFor('application'), {
     ...{ minimumWriteLevel, hasRegions, isScaled, draftField: 'draft' },
     regions: hasRegions ? initialCopies(world).regions : undefined,
@@ -137,10 +138,10 @@ export async function secondPhase(
 export const applicationOf = (world: World): Application => runs.get(world)!.app;
 
 async function withFaults(world: World, activities: readonly Promise<unknown>[]): Promise<void> {
-  const { hasRegions, losesDisks } = traitsOf(world.options.seed);
+  const { losesDisks } = traitsOf(world.options.seed);
   const faults: Faults = {
     ...{ crash: 1, freeze: 1, isolate: 1, strand: 3, oneWay: 1, gatewayCrash: 1 },
-    ...(hasRegions && { regionCut: 2, regionOneWay: 1 }),
+    ...(world.options.regions && { regionCut: 2, regionOneWay: 1 }),
     ...(losesDisks && { newDisk: 3 }),
     ...{ everyMs: 700, lastMs: 1_000 },
   };
