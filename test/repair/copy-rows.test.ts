@@ -12,6 +12,7 @@ test('the first replica error fails the copy, and a second one is not an unhandl
   const keyspace = {
     partitioner: 'CONSISTENT_HASH',
     partitions: 8,
+    splitKeys: [],
     primariesOf: (partition) => [partition < 7 ? slow : quick],
     joiningReplicasOf: () => [{ id: 'new' }],
   };

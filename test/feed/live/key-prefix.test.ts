@@ -12,7 +12,8 @@ test('a key prefix bounds the snapshot, the changes and the catch-up of a live q
     const some = await watch(here, { keyPrefix: 'a/', snapshot: true });
     for (const key of ['a/2', 'b/2']) await put(there, key, ada);
     await settle();
-    expect([some.take(), all.take()]).toEqual([
+    // Changes to different keys have no order.
+    expect([some.take(), all.take().toSorted()]).toEqual([
       ['+a/1', '+a/2'],
       ['+a/2', '+b/2'],
     ]);
