@@ -382,6 +382,19 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
+  {
+    name: 'a new partitioner',
+    level: 12,
+    enable: `
+      before: pushSchema(sdl: "type Note @model(partitioner: CONSISTENT_HASH) { id: ID! }") { applied }
+      put(keyspace: "Note", key: "a", value: {}, overwrite: true) { __typename }
+      after: pushSchema(sdl: "type Note @model(partitioner: RANGE) { id: ID! }") { applied }`,
+    proof: [
+      setting('partitioner', 'RANGE', 'Note'),
+      moveEnds,
+      ['{ notes { nodes { id } } }', { nodes: [{ id: 'a' }] }],
+    ],
+  },
 ];
 
 /** Sorted by level. */

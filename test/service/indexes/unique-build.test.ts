@@ -43,6 +43,21 @@ test('the build claims the existing keys, and another gateway resumes it', async
     expect(await outcomeOf(cluster.put('new', { nth }, { via }))).toBe('UNIQUE_VIOLATION');
 });
 
+test.each([
+  ['another keyspace', 'other', true],
+  ['its own keyspace', 'tasks', false],
+])('a build during a move of %s', async (_, moved, isReady) => {
+  const cluster = await clusterWith(5, { settings: linearizable });
+  for (const { cluster: view } of cluster.gateways) {
+    const copies = { [`${me.tenant}/${moved}`]: 2 };
+    view.adopt({
+      ...view.topology,
+      move: { members: view.topology.members, copies, stage: 'FILL' },
+    });
+  }
+  expect(await cluster.create(byNth)).toMatchObject({ isReady });
+});
+
 test('a build over duplicates fails, lists them, and succeeds once they are fixed', async () => {
   const cluster = await consensusCluster();
   for (const [key, email] of Object.entries({ ada: 'a', bob: 'b', eve: 'a', odd: {} }))

@@ -72,6 +72,13 @@ export function partOfTopology(
     : [partitions, before, after, stage];
 }
 
+/** Reports whether a move is in progress that changes the members, or the keyspace's own layout. */
+export function isMoving(topology: Topology, keyspace: Keyspace): boolean {
+  if (!topology.move) return false;
+  const unmoved = partOfTopology({ ...topology, move: undefined }, keyspace);
+  return !isDeepStrictEqual(partOfTopology(topology, keyspace), unmoved);
+}
+
 function idOf({ tenant, storageName }: Keyspace): string {
   return `${tenant}/${storageName}`;
 }

@@ -5,6 +5,7 @@ import type { GuardedReplica } from '../../../replication/replica/guard/guarded-
 import type { IndexState } from '../../../replication/replica/index-store.ts';
 import { ReplicaError } from '../../../replication/replica/replica.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { isMoving } from '../../metadata/cluster/placements.ts';
 import type { JobStatus } from '../jobs/job.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { SkippedCount } from './index-api.ts';
@@ -88,7 +89,7 @@ export async function readBuildStatus(
 
 function findUniqueObstacle(cluster: Cluster, keyspace: Keyspace, silent?: GuardedReplica) {
   if (silent) return `A unique index needs every replica, and "${silent.id}" does not respond.`;
-  if (cluster.topology.move) return 'A topology change is in progress.';
+  if (isMoving(cluster.topology, keyspace)) return 'A topology change is in progress.';
   return keyspace.isBeingRestored ? 'The keyspace is being restored.' : undefined;
 }
 

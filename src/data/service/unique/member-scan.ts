@@ -8,6 +8,7 @@ import type { ScanPage, StoredCell } from '../../../replication/replica/replica.
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { isMoving } from '../../metadata/cluster/placements.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 
 export interface MemberScanDeps {
@@ -41,8 +42,9 @@ const maxConcurrentHints = 16;
  */
 export async function scanMembers(deps: MemberScanDeps, scan: MemberScan): Promise<MemberPage> {
   const { cluster } = deps;
-  const { move, epoch } = cluster.topology;
-  if (move) throw new Error('A topology change is in progress.');
+  const { epoch } = cluster.topology;
+  if (isMoving(cluster.topology, scan.keyspace))
+    throw new Error('A topology change is in progress.');
   const [missing] = cluster.unconfigured;
   if (missing) throw new Error(`Replica "${missing}" is not in this gateway's configuration.`);
   await checkHintsDelivered(deps);

@@ -2,6 +2,7 @@ import { registerOf } from '../../../replication/causality/cell.ts';
 import { hasPendingResolution } from '../../../replication/causality/outcomes.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import { isMoving } from '../../metadata/cluster/placements.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { Entry } from '../store.ts';
 
@@ -10,14 +11,15 @@ import type { Entry } from '../store.ts';
  * although it has no majority. That is the case for two regions of equal size.
  */
 export function localOverlap(
-  { regions, replicationFactor, replication, minimumReadLevel }: Keyspace,
+  keyspace: Keyspace,
   cluster: Pick<Cluster, 'region' | 'topology' | 'localOutages'>,
 ): number | undefined {
+  const { regions, replicationFactor, replication, minimumReadLevel } = keyspace;
   const copies = regions?.find(({ region }) => region === cluster.region)?.copies;
   const quorum = majority(replicationFactor);
   if (copies !== replicationFactor - quorum + 1 || copies >= quorum) return undefined;
   if (replication === 'LEADER' || minimumReadLevel !== 'ONE') return undefined;
-  return cluster.topology.move || cluster.localOutages > 0 ? undefined : copies;
+  return isMoving(cluster.topology, keyspace) || cluster.localOutages > 0 ? undefined : copies;
 }
 
 /**
