@@ -18,6 +18,8 @@ export interface FarmOptions {
 
 export const gatewayCount = 3;
 const maxAttempts = 60;
+/** Longer than the balancer's pause between two moves. */
+const settledMs = 80_000;
 
 /** Three gateways over many replicas, which are the databases of one Postgres server. Tenant 0 is the operator. */
 export class Farm {
@@ -74,7 +76,7 @@ export class Farm {
     }
   }
 
-  /** Adds replicas until there are `count`, and waits until the data has moved. */
+  /** Adds replicas until there are `count`, and waits until the data has moved and the balancer has finished. */
   async growTo(count: number): Promise<void> {
     const add = await this.#addDatabases(count);
     if (add.length === 0) return;
@@ -82,11 +84,17 @@ export class Farm {
       add,
     });
     await this.ask(0, 'mutation ($id: ID!) { commitTopology(plan: $id) { stage } }', { id });
-    await this.waitForMoves();
+    await this.#waitUntilSettled();
   }
 
-  async waitForMoves(): Promise<void> {
-    while (await this.ask(0, '{ topologyChange { stage } }')) await sleep(1_000);
+  async #waitUntilSettled(): Promise<void> {
+    let [lastEpoch, sinceMs] = [0, performance.now()];
+    while (performance.now() - sinceMs < settledMs) {
+      const { epoch } = await this.ask(0, '{ cluster { epoch } }');
+      if (epoch !== lastEpoch || (await this.ask(0, '{ topologyChange { stage } }')))
+        [lastEpoch, sinceMs] = [epoch, performance.now()];
+      await sleep(1_000);
+    }
   }
 
   /** Returns the bytes of the tenants' keys and values on each replica. */
