@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { ApolloClient, ApolloLink, gql, InMemoryCache, Observable } from '@apollo/client';
 import { expect, test } from '@jest/globals';
-import { pagedRanges, typePolicies } from '../../packages/client/src/quorate-link.ts';
+import { buildSchema } from 'graphql';
+import { pagedFinds, pagedRanges, typePolicies } from '../../packages/client/src/quorate-link.ts';
 
 const query = gql`
   query ($prefix: String, $after: Cursor) {
@@ -52,4 +54,19 @@ test('pages of one range form one list, separate from other ranges', async () =>
   expect(idsOf('b')).toEqual(['b0', 'b1']);
   watching.unsubscribe();
   client.stop();
+});
+
+test.each([
+  ['range', pagedRanges],
+  ['find', pagedFinds],
+])('every argument that selects the entries of %s gives a separate list', (field, { keyArgs }) => {
+  const schema = buildSchema(
+    readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'),
+  );
+  const sameList = ['first', 'after', 'last', 'before', 'session', 'timeoutMs', 'maxStalenessMs'];
+  const names = schema
+    .getQueryType()
+    .getFields()
+    [field].args.map(({ name }) => name);
+  expect(keyArgs.toSorted()).toEqual(names.filter((name) => !sameList.includes(name)).sort());
 });

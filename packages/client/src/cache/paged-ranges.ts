@@ -26,6 +26,7 @@ const findPages = relayStylePagination([
   'index',
   'equal',
   'prefix',
+  'keyPrefix',
   'from',
   'to',
   'consistency',
