@@ -64,9 +64,7 @@ test.each([
     readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'),
   );
   const sameList = ['first', 'after', 'last', 'before', 'session', 'timeoutMs', 'maxStalenessMs'];
-  const names = schema
-    .getQueryType()
-    .getFields()
-    [field].args.map(({ name }) => name);
+  const { args } = schema.getQueryType().getFields()[field];
+  const names = args.map(({ name }) => name);
   expect(keyArgs.toSorted()).toEqual(names.filter((name) => !sameList.includes(name)).sort());
 });
