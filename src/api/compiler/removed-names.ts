@@ -15,6 +15,8 @@ export interface Removal {
   readonly type: string;
   readonly field?: string;
   readonly stored: string;
+  /** Set for a model with `partitionBy`, which cannot take over the keyspace that it left. */
+  readonly isPartitioned?: boolean;
 }
 
 /** Returns the `removedNames` of a schema with these models, which follows `earlier`. */
@@ -53,7 +55,8 @@ export function findRemovals(earlier: Earlier, models: readonly Model[]): readon
     const [type, keyspace] = [typeNameOf(model), model.name];
     const isNew = !earlier.models.some(({ name }) => name === keyspace);
     const kind = isNew && returnOf('', type, keyspace);
-    if (kind) removals.push({ kind, keyspace, type, stored: keyspace });
+    const isPartitioned = model.shape.partitionBy !== undefined;
+    if (kind) removals.push({ kind, keyspace, type, stored: keyspace, isPartitioned });
   }
   for (const { keyspace, type, was, from, to } of typePairs(earlier.models, models)) {
     const add = (kind: Removal['kind'] | undefined, field: Field): void => {
@@ -84,12 +87,15 @@ export function findUncovered(earlier: Earlier, models: readonly Model[]) {
   );
 }
 
-export function describeRemoval({ kind, type, field, stored }: Removal): string {
+export function describeRemoval({ kind, type, field, stored, isPartitioned }: Removal): string {
   const label = field === undefined ? type : `${type}.${field}`;
   if (kind === 'removed')
     return `Remove ${label}. Its values stay in the records, where users cannot read them.`;
   if (kind === 'restored') return `${label} gets back the data that it had when it was removed.`;
-  return `${label} starts empty, and is stored as "${stored}". To give it the data that it had when it was removed, add @renamed(from: "${field ?? type}") before this push, or return to a version that had it with "quorate push --version".`;
+  const remedy = isPartitioned
+    ? `copy the records from its old keyspace, as in "quorate export ${type}" and "quorate import"`
+    : `add @renamed(from: "${field ?? type}") before this push, or return to a version that had it with "quorate push --version"`;
+  return `${label} starts empty, and is stored as "${stored}". To give it the data that it had when it was removed, ${remedy}.`;
 }
 
 function onlyIn(fields: readonly Field[], others: readonly Field[]): readonly Field[] {

@@ -41,6 +41,7 @@ const publicDetails = new Set([
     'index',
     'operation',
     'value',
+    'prefix',
     'limit',
     'quota',
     'asked',

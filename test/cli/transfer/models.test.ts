@@ -225,6 +225,12 @@ describe('a partitioned model', () => {
       ['--map', 'place=roomId'],
     ],
     ['CSV with old IDs', 'id,roomId,text\n3,ROOM,z\n2,ROOM,a\n1,ROOM,a\n', ['--ignore', 'id']],
+    ['CSV with empty IDs', 'id,roomId,text\n,ROOM,z\n,ROOM,a\n,ROOM,a\n', []],
+    [
+      'JSON with null IDs',
+      toLines([...'zaa'].map((text) => ({ id: null, roomId: 'ROOM', text }))),
+      [],
+    ],
     ['JSON on one line', JSON.stringify([...'zaa'].map((text) => ({ roomId: 'ROOM', text }))), []],
     [
       'a field named key',

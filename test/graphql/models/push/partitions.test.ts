@@ -74,3 +74,13 @@ test('a removed model comes back empty with partitionBy, or with its data and wi
     for (const sdl of [other, byA]) await here.push(sdl, { force: true });
     expect((await here.keyspace('Post_2')).model.partitionBy).toBe('a');
   }));
+
+test('the plans for a removal and a return recommend only what a push allows', () =>
+  withGateways(async ({ here }) => {
+    const planOf = async (sdl) => JSON.stringify((await here.push(sdl, { force: true })).changes);
+    await here.push(byA);
+    expect(await planOf(other)).toContain('cannot make it a model with partitionBy again');
+    const plan = await planOf(byA);
+    expect(plan).toMatch(/Post starts empty.*quorate export Post/);
+    expect(plan).not.toMatch(/@renamed|--version/);
+  }));

@@ -127,6 +127,11 @@ describe.each(models)('a model with $settings $owner $id', (model) => {
       const probe = (key) => paths.put(context, bob, key, { owner: 'bob' });
       expect(await probe(id)).toBe(await probe(`${ofAda}absent`));
       expect(await probe(id)).not.toMatch(new RegExp(`${ofAda}|"ada"`));
+      const misplaced = 'put(keyspace: "Post", key: "x", value: { owner: "bob" }) { __typename }';
+      if (!model.id)
+        expect((await context.run(`mutation { ${misplaced} }`, { as: bob })).errors).toMatchObject([
+          { extensions: { prefix: ofBob } },
+        ]);
       if (model.id)
         expect(await paths.create(context, bob, `${ofBob}x`, { owner: 'bob' })).toContain(
           '@generated',

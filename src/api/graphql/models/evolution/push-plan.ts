@@ -21,7 +21,7 @@ export type PushAction =
   | { readonly kind: 'UPDATE_RULES'; readonly rules: readonly Rule[] }
   | { readonly kind: 'CREATE_INDEX'; readonly index: KeyspaceIndex }
   /** Turns a removed model's keyspace into an ordinary one, with all its data. */
-  | { readonly kind: 'RELEASE_KEYSPACE' };
+  | { readonly kind: 'RELEASE_KEYSPACE'; readonly isPartitioned?: true };
 
 export type PushStep = PushAction & { readonly model: string; readonly description: string };
 

@@ -24,12 +24,14 @@ export function planSteps(
   models: readonly Model[],
 ): readonly PushStep[] {
   const kept = new Set(models.map(({ name }) => name));
-  const removed = [...previous.keys()].filter((name) => !kept.has(name));
+  const removed = [...previous].filter(([name]) => !kept.has(name));
   return [
     ...models.flatMap((model) =>
       actionsFor(previous.get(model.name), model).map((action) => toStep(model.name, action)),
     ),
-    ...removed.map((name) => toStep(name, { kind: 'RELEASE_KEYSPACE' })),
+    ...removed.map(([name, { shape }]) =>
+      toStep(name, { kind: 'RELEASE_KEYSPACE', ...(shape.partitionBy && { isPartitioned: true }) }),
+    ),
   ].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
 
@@ -113,6 +115,6 @@ function describe(model: string, action: PushAction): string {
       return `From now on, deleting a record of ${parent} ${effect}, whatever the access rules of ${model} allow.`;
     }
     case 'RELEASE_KEYSPACE':
-      return `Remove model ${model}. Its keyspace and data are kept.`;
+      return `Remove model ${model}. Its keyspace and data are kept${action.isPartitioned ? ', but a push cannot make it a model with partitionBy again' : ''}.`;
   }
 }

@@ -138,7 +138,8 @@ export class ModelTable {
         return undefined;
       }
     };
-    const parts = this.#keyIndexes.map((index) => {
+    const hasNoKey = givenKey === undefined && this.#needsGeneratedKey(inputs);
+    const parts = (hasNoKey ? [] : this.#keyIndexes).map((index) => {
       const name = this.#names[index] ?? '';
       return attempt(name, () => this.#readKeyPart(name, inputs[index])) ?? '';
     });
@@ -157,11 +158,18 @@ export class ModelTable {
     const row = { line, key, expiresAt: undefined, namedFields: this.#namedFields };
     if (problems.length > 0) return { ...row, versions: [], problems };
     const json = this.#toJson(record, this.#options.shape.fields) ?? '{}';
-    if (givenKey === undefined && parts.length === 0) {
+    if (hasNoKey) {
       const cells = inputs.map((input, index) => [this.#names[index], plainText(input)]);
       row.key = this.#options.nextId({ line, cells, json });
     }
     return { ...row, versions: [json], ...expiry };
+  }
+
+  /** In a model with `partitionBy`, the ID's column may be missing or empty, unless `--key` names it. */
+  #needsGeneratedKey(inputs: readonly Input[]): boolean {
+    const { shape, keyColumn } = this.#options;
+    if (shape.partitionBy === undefined || keyColumn !== undefined) return false;
+    return this.#keyIndexes.every((index) => plainText(inputs[index]) === '');
   }
 
   #addColumn(index: number, target: string): void {
