@@ -101,12 +101,14 @@ export async function recordsSent(farm: Farm): Promise<number> {
 /** Returns what one idle gateway costs one replica. */
 export async function idleCost(farm: Farm): Promise<{ perSecond: number; connections: number }> {
   await sleep(quietMs);
-  const { length } = await farm.tap.during(() => sleep(idleMs));
+  const statements = await farm.tap.during(() => sleep(idleMs));
   const pairs = gatewayCount * farm.replicas.length;
-  return {
-    perSecond: length / (idleMs / 1_000) / pairs,
-    connections: farm.tap.connections / pairs,
-  };
+  const rateOf = ({ length }: readonly Statement[]) => length / (idleMs / 1_000) / pairs;
+  const kinds = [...Map.groupBy(statements, ({ name }) => name)]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([name, all]) => `${name} ${rateOf(all).toFixed(2)}`);
+  console.error(`Idle statements: ${kinds.join(', ')}`);
+  return { perSecond: rateOf(statements), connections: farm.tap.connections / pairs };
 }
 
 /** Returns the fullest replica's size, as a multiple of the mean. */

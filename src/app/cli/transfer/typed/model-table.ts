@@ -138,7 +138,7 @@ export class ModelTable {
         return undefined;
       }
     };
-    const hasNoKey = givenKey === undefined && this.#needsGeneratedKey(inputs);
+    const hasNoKey = this.#needsGeneratedKey(inputs, givenKey);
     const parts = (hasNoKey ? [] : this.#keyIndexes).map((index) => {
       const name = this.#names[index] ?? '';
       return attempt(name, () => this.#readKeyPart(name, inputs[index])) ?? '';
@@ -166,9 +166,9 @@ export class ModelTable {
   }
 
   /** In a model with `partitionBy`, the ID's column may be missing or empty, unless `--key` names it. */
-  #needsGeneratedKey(inputs: readonly Input[]): boolean {
+  #needsGeneratedKey(inputs: readonly Input[], givenKey: string | undefined): boolean {
     const { shape, keyColumn } = this.#options;
-    if (shape.partitionBy === undefined || keyColumn !== undefined) return false;
+    if (shape.partitionBy === undefined || (givenKey ?? keyColumn) !== undefined) return false;
     return this.#keyIndexes.every((index) => plainText(inputs[index]) === '');
   }
 
