@@ -124,16 +124,12 @@ export class Mover {
     this.#hasWork = mayWork && (await this.lease.tryAcquire()) !== undefined;
     if (!record?.change || !this.#hasWork || cluster.topology.epoch !== record.epoch) return;
     const { stage } = record.change;
-    await this.#whileLeased(() => this.#runStage(record, stage));
-  }
-
-  #whileLeased(work: () => Promise<void>): Promise<void> {
-    return this.lease.renewWhile(work, Math.min(renewEveryMs, this.#deps.timing.leaseMs / 3));
+    await this.lease.renewWhile(() => this.#runStage(record, stage), renewEveryMs);
   }
 
   async #startQueued(record: TopologyRecord): Promise<void> {
     if (this.#reachesAll(record) && (await this.lease.tryAcquire()))
-      await this.#whileLeased(this.#deps.startQueued);
+      await this.lease.renewWhile(this.#deps.startQueued, renewEveryMs);
   }
 
   /** Does a stage's work and advances to the next stage if it is complete. */

@@ -49,7 +49,11 @@ function movingParts(
   return {
     topology: {
       share: 1,
-      moverTiming: { everyMs: 150, adoptMs: options.adoptMs, leaseMs: 1_000 },
+      moverTiming: {
+        everyMs: 150,
+        adoptMs: options.adoptMs,
+        leaseMs: options.moverLeaseMs ?? 1_000,
+      },
       elections: { everyMs: 100, maxMissedChecks: 3, returnMs: 1_200 },
       // A name enables the operator API, which only the scenarios with regions use.
       ...(options.regions && { gateway }),

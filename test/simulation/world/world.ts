@@ -39,6 +39,8 @@ export interface WorldOptions {
   readonly initialMembers?: number;
   /** Time for gateways to adopt a new topology before copying starts. */
   readonly adoptMs: number;
+  /** The default ends before its first renewal, so that a long stage has several movers. */
+  readonly moverLeaseMs?: number;
   readonly gateways: number;
   /** Default: no process has a region. */
   readonly regions?: Geography;

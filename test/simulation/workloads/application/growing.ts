@@ -34,7 +34,13 @@ export const applicationGrowing: Scenario = {
   name: 'application-growing',
   guarantee: `${application.guarantee}, while its cluster grows and its models move`,
   checker: `${application.checker}; open pages stay live`,
-  setting: { ...application.setting, replicas: 6, initialMembers: 3, requestMs: 900 },
+  setting: {
+    ...application.setting,
+    replicas: 6,
+    initialMembers: 3,
+    requestMs: 900,
+    moverLeaseMs: 2_500,
+  },
   vary: undefined,
   setup: (world) => setup(world, { isScaled: true }),
   async clients(world) {
