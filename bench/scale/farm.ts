@@ -18,7 +18,7 @@ export interface FarmOptions {
 
 export const gatewayCount = 3;
 const maxAttempts = 60;
-/** Longer than the balancer's pause between two moves. */
+/** Longer than the balancer's pause between two moves, and than the first checks of new indexes take. */
 const settledMs = 80_000;
 
 /** Three gateways over many replicas, which are the databases of one Postgres server. Tenant 0 is the operator. */
@@ -79,11 +79,11 @@ export class Farm {
   /** Adds replicas until there are `count`, and waits until the data has moved and the balancer has finished. */
   async growTo(count: number): Promise<void> {
     const add = await this.#addDatabases(count);
-    if (add.length === 0) return;
-    const { id } = await this.ask(0, 'query ($add: [ID!]) { topologyPlan(add: $add) { id } }', {
-      add,
-    });
-    await this.ask(0, 'mutation ($id: ID!) { commitTopology(plan: $id) { stage } }', { id });
+    if (add.length > 0) {
+      const plan = 'query ($add: [ID!]) { topologyPlan(add: $add) { id } }';
+      const { id } = await this.ask(0, plan, { add });
+      await this.ask(0, 'mutation ($id: ID!) { commitTopology(plan: $id) { stage } }', { id });
+    }
     await this.#waitUntilSettled();
   }
 
