@@ -53,6 +53,8 @@ test('a key refuses more writes than it can deduplicate, until each region has t
 
   // One replica stays down. The first refusal copies the records, and the second marks them as shared.
   await reconnect();
+  // A background call from the cut can still time out, which makes its replica SUSPECT for a moment.
+  await reconnect();
   bench.replica('us-3').all('down');
   await rejectionOf(eu.put(1, { key: 'other' }, { level: 'ALL' }));
   for (let refusal = 0; refusal < 2; refusal += 1) {
