@@ -386,9 +386,9 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     name: 'a new partitioner',
     level: 12,
     enable: `
-      before: pushSchema(sdl: "type Note @model(partitioner: CONSISTENT_HASH) { id: ID! }") { applied }
+      before: pushSchema(sdl: "type Note @model(partitioner: CONSISTENT_HASH) { id: ID! text: String }") { applied }
       put(keyspace: "Note", key: "a", value: {}, overwrite: true) { __typename }
-      after: pushSchema(sdl: "type Note @model(partitioner: RANGE) { id: ID! }") { applied }`,
+      after: pushSchema(sdl: "type Note @model(partitioner: RANGE) { id: ID! text: String }") { applied }`,
     proof: [
       setting('partitioner', 'RANGE', 'Note'),
       moveEnds,

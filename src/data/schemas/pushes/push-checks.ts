@@ -152,7 +152,11 @@ function describeTarget(target: KeyspaceTarget, { review }: PushScope): readonly
   });
   const lacksHome = !existing && !settings.hasHome && model?.settings['partitioner'] === undefined;
   const hashed = `Hash ${name} over all replicas, because a gateway of an earlier version is connected. After the upgrade, push it with @model(partitioner: RANGE) to give it a home.`;
-  const changes = [...review.stepsFor(name).map(safe), ...replaced, ...(lacksHome ? [safe(hashed)] : [])];
+  const changes = [
+    ...review.stepsFor(name).map(safe),
+    ...replaced,
+    ...(lacksHome ? [safe(hashed)] : []),
+  ];
   if (changes.length > 0 || !hasChanges(target)) return changes;
   return [safe(`Update keyspace "${name}", which differs from the schema.`)];
 }
