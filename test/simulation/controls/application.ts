@@ -266,4 +266,11 @@ export const applicationControls: readonly Control[] = [
     script: editAfterMove,
     defects: () => ({ feedTopology: onOldReplicas }),
   },
+  {
+    name: 'a query across regions misses half of a split range',
+    scenario: 'application-growing-regions',
+    violation: /in the final audit .* is missing, although/,
+    script: listAcrossSplit,
+    defects: missingSecondHalf,
+  },
 ];
