@@ -111,6 +111,19 @@ test('a replica that is far away keeps its connections, even in the same region'
   }
 });
 
+test('reads that have a connection leave the writes theirs', async () => {
+  const gateway = openGateway();
+  await gateway.everything();
+  const scan = { tenant: 't', storageName: 'k', limit: 1, bytes: 1_000, reverse: false };
+  const reads = Array.from({ length: 20 }, (_, n) => [
+    gateway.read(`k${n}`),
+    gateway.replica.scan({ ...scan, from: `k${n}` }, gateway.inTime()),
+  ]);
+  await Promise.all(reads.flat());
+  const lanes = gateway.replica.shared.openSlots.map(({ connection }) => connection.lane);
+  expect(lanes).toContain('write');
+});
+
 test('no call fails when connections close just before, with or just after it', async () => {
   const gateway = openGateway();
   for (let round = 0; round < 12; round++) {

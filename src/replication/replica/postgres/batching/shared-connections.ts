@@ -126,11 +126,19 @@ export class SharedConnections {
     this.#waiting.clear();
   }
 
-  /** Returns the slots of other batchers whose connection `borrow` could take now. */
+  /**
+   * Returns the slots of other batchers whose connection `borrow` could take now. A batcher that has one takes no
+   * other that needs new settings, because the two would pass it back and forth at the cost of a round trip each time.
+   */
   offersTo(sharer: Sharer, nowMs: number): readonly Slot[] {
-    if (this.isBusy(nowMs) && sharer.slots.some(({ connection }) => connection)) return [];
+    const hasOwn = sharer.slots.some(({ connection }) => connection);
+    if (hasOwn && this.isBusy(nowMs)) return [];
     return this.openSlots.filter(
-      (slot) => !slot.batch && this.#isShareable(slot) && !sharer.slots.includes(slot),
+      (slot) =>
+        !slot.batch &&
+        this.#isShareable(slot) &&
+        !sharer.slots.includes(slot) &&
+        (!hasOwn || slot.connection?.lane === sharer.lane),
     );
   }
 
