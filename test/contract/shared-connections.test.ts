@@ -190,6 +190,9 @@ test('a session that began while the database was read-only is not lent to write
     query(`begin read write; alter database "${database}" ${change}; commit`);
   const gateway = openGateway();
   await gateway.write();
+  // The write's notification follows it, and may open another session.
+  const notified = `select from ${sessions} and state = 'idle' and query like '%pg_notify%'`;
+  await eventually(async () => expect(await query(notified)).toHaveLength(1));
   await query(`select pg_terminate_backend(pid) from ${sessions}`);
   await eventually(async () => expect(gateway.replica.shared.openSlots).toEqual([]));
   await alter('set default_transaction_read_only = on');
