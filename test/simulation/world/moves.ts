@@ -147,8 +147,9 @@ export class Moves {
     const record = await attempt();
     await Promise.all(
       this.#managers.map(async (manager) => {
-        // The first call may join a poll that began before the change.
-        if (!isDeepStrictEqual(await manager.refresh(), record)) await manager.refresh();
+        // The first call may join a poll that began before the change, or while the gateway was deaf.
+        const read = await manager.refresh().catch(() => undefined);
+        if (!isDeepStrictEqual(read, record)) await manager.refresh();
       }),
     );
     return record;
