@@ -175,3 +175,22 @@ test('pages equal a plain filter, wherever the keys are and whichever replica la
   };
   return fc.assert(fc.asyncProperty(scenario, check), { numRuns: 25 });
 });
+
+test('lists of single ranges keep twelve replicas about equally busy, although some hold more of them', async () => {
+  const [ranges, rounds] = [256, 3];
+  const settings = { partitioner: 'RANGE', splitKeys: every(1, ranges) };
+  const { bench, call } = await filled(12, 0, settings);
+  const calls = bench.replicas.map(() => 0);
+  for (const [index, replica] of bench.replicas.entries())
+    for (const method of ['scan', 'pageDigest'])
+      replica[method] = (request, options) => {
+        if (request.tenant === me.tenant) calls[index] += 1;
+        return replica.inner[method](request, options);
+      };
+  for (const n of upTo(rounds).flatMap(() => upTo(ranges))) {
+    await call('range')({ prefix: numbered(n), first: 50 });
+    await bench.clock.advance(7);
+  }
+  const mean = calls.reduce((sum, count) => sum + count) / calls.length;
+  expect(Math.max(...calls) / mean).toBeLessThan(1.1);
+});

@@ -10,14 +10,31 @@ export function sortByHealth(
   targets: readonly Target[],
   kind: EvaluatedType = 'write',
 ): readonly Target[] {
-  const rankOf = ({ replica, isRemote }: Target): number => {
-    if (isRemote) return ranks[replica.state] + 1.5 + (kind === 'write' ? 0 : remoteRank(replica));
-    const { slow, far } = replica.statsFor(kind);
-    if (slow || replica.isFull) return ranks[replica.state] + 1;
-    return ranks[replica.state] + (far && kind === 'read' ? 0.5 : 0);
-  };
-  if (targets.every((target) => rankOf(target) === 0)) return targets;
-  return targets.toSorted((a, b) => rankOf(a) - rankOf(b));
+  if (targets.every((target) => rankOf(target, kind) === 0)) return targets;
+  return targets.toSorted((a, b) => rankOf(a, kind) - rankOf(b, kind));
+}
+
+/** A replica is clearly busier than another above this multiple of its pages, plus a few that chance explains. */
+const busier = { factor: 1.05, pages: 3 };
+
+/** Moves the replica that was recently asked for the most pages to the end, if a healthy one is clearly less busy. */
+export function withBusiestLast(targets: readonly Target[], nowMs: number): readonly Target[] {
+  const healthy = targets.filter((target) => rankOf(target, 'read') === 0);
+  const pages = healthy.map(
+    ({ replica }) =>
+      replica.statsFor('scan').recentCalls(nowMs) + replica.statsFor('sum').recentCalls(nowMs),
+  );
+  const most = Math.max(...pages);
+  const busiest = healthy[pages.indexOf(most)];
+  if (!busiest || most <= busier.factor * Math.min(...pages) + busier.pages) return targets;
+  return [...targets.filter((target) => target !== busiest), busiest];
+}
+
+function rankOf({ replica, isRemote }: Target, kind: EvaluatedType): number {
+  if (isRemote) return ranks[replica.state] + 1.5 + (kind === 'write' ? 0 : remoteRank(replica));
+  const { slow, far } = replica.statsFor(kind);
+  if (slow || replica.isFull) return ranks[replica.state] + 1;
+  return ranks[replica.state] + (far && kind === 'read' ? 0.5 : 0);
 }
 
 /** Latencies within one step rank equally, so that jitter does not reorder the replicas of a region. */

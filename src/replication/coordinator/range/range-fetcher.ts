@@ -1,7 +1,7 @@
 import { SharedPages } from '../../replica/replica.ts';
 import { withTimeout } from '../../../base/runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
-import { sortByHealth } from '../health-order.ts';
+import { sortByHealth, withBusiestLast } from '../health-order.ts';
 import { hedgeLimits, minTimerMs, type Hedge } from '../hedging.ts';
 import type { Plan, Target } from '../plan.ts';
 import { FetchShares, type ScanProgress } from './fetch-shares.ts';
@@ -222,8 +222,9 @@ export class RangeFetcher {
   /** Rotates among equally healthy replicas, because a full page costs several times as much as a digest. */
   #rotate(rankedBy: 'sum' | 'read'): readonly RangeSource[] {
     const { targets } = this.#quorum.placed;
-    const from = Math.floor(this.#deps.clock.monotonicMs() / rotationMs) % targets.length;
-    const rotated = [...targets.slice(from), ...targets.slice(0, from)];
+    const nowMs = this.#deps.clock.monotonicMs();
+    const from = Math.floor(nowMs / rotationMs) % targets.length;
+    const rotated = withBusiestLast([...targets.slice(from), ...targets.slice(0, from)], nowMs);
     const sourceOf = (target: Target) => this.sources.filter((source) => source.target === target);
     // With digests, rank by their latency. A slow replica still sends them, so its recovery is noticed.
     return sortByHealth(sortByHealth(rotated, 'read'), rankedBy).flatMap(sourceOf);

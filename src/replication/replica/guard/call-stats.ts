@@ -8,11 +8,15 @@ export type CallType = 'read' | 'write' | 'scan' | 'sum';
 export const silenceThresholdMs = 100;
 /** The same for a replica in another region: more than two round trips of 300 ms. */
 const remoteSilenceMs = 750;
+const halfLifeMs = 2_000;
 
 /** Latency statistics for one type of call from this gateway to one replica. */
 export class CallStats {
   readonly #latency = new LatencyHistogram();
   #inFlight = 0;
+  #calls = 0;
+  /** The number of half-lives that had passed when `#calls` was counted. */
+  #period = 0;
   #busySinceMs = 0;
   #lastResponseMs = -Infinity;
   #slow = false;
@@ -31,6 +35,15 @@ export class CallStats {
   recordStart(atMs: number): void {
     if (this.#inFlight === 0) this.#busySinceMs = atMs;
     this.#inFlight += 1;
+    this.#calls = this.recentCalls(atMs) + 1;
+  }
+
+  /** Returns the number of calls, in which each counts half as much after every two seconds. */
+  recentCalls(atMs: number): number {
+    const period = Math.floor(atMs / halfLifeMs);
+    if (period > this.#period)
+      [this.#calls, this.#period] = [this.#calls / 2 ** (period - this.#period), period];
+    return this.#calls;
   }
 
   recordResponse(atMs: number, latencyMs: number): void {
