@@ -59,6 +59,7 @@ const publishEveryMs = 2_000;
  */
 export class GatewayRegistry {
   readonly #deps: GatewayRegistryDeps;
+  #isAlone = false;
 
   constructor(deps: GatewayRegistryDeps) {
     this.#deps = deps;
@@ -71,6 +72,11 @@ export class GatewayRegistry {
     // Publish immediately, so that peers know this gateway before it can take a lease.
     void publish();
     return repeat({ clock, log, name: 'gateways', everyMs: publishEveryMs }, publish);
+  }
+
+  /** True if the last exchange showed no other live gateway. */
+  get isAlone(): boolean {
+    return this.#isAlone;
   }
 
   /** Returns all live gateways, starting with this one. */
@@ -109,6 +115,7 @@ export class GatewayRegistry {
     };
     const entry = { ...this.#ownEntry(), scans: own };
     const view = await gossip.exchange(topicOnFewTables, { publish: [[key, entry]], read: [key] });
+    this.#isAlone = view?.peers === 0;
     const peers = (view?.reports ?? []).flatMap(({ gatewayId: id, value }) =>
       value.scans
         ? { ...standingOf(id, value, value.scans), ageMs: clock.nowMs() - value.atMs }

@@ -54,7 +54,7 @@ export interface LoadReportsDeps {
   readonly clock: Clock;
   readonly gatewayId: string;
   readonly gossip: Gossip;
-  readonly registry: Pick<GatewayRegistry, 'legacyPeerIds'>;
+  readonly registry: Pick<GatewayRegistry, 'isAlone' | 'legacyPeerIds'>;
   /** Used only during a rolling upgrade, while a gateway of an earlier version is alive. */
   readonly legacyRecords: Pick<Records<LoadReport>, 'change' | 'list'>;
 }
@@ -83,6 +83,8 @@ export class LoadReports {
     );
     const report = { atMs: clock.nowMs(), keyspaces };
     this.#own = report;
+    // Only other gateways read it. One that starts now gets the next report.
+    if (registry.isAlone) return;
     await gossip.exchange(topic, { publish: [[reportKey, report]] });
     if ((await registry.legacyPeerIds()).length > 0)
       await legacyRecords.change(gatewayId, () => report);
