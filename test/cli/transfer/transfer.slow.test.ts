@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import type { AssembledStore } from '../../../src/app/assembly/store.ts';
 import { StoreError } from '../../../src/base/errors.ts';
 import { systemClock } from '../../../src/base/runtime/clock.ts';
@@ -59,7 +59,9 @@ test('export and import round-trip a keyspace exactly, including conflicts and e
   await run('put', 'from', 'k1', '"beside"', '--beside');
   await run('put', 'from', 'k2', '{"b":1,"1":1e400}', '--ttl', '5000');
   await run('export', 'from', at('out.jsonl'));
-  await run('import', 'to', at('out.jsonl'));
+  // An expiry travels as a TTL, so it would otherwise depend on how long the import takes.
+  const stopped = jest.spyOn(systemClock, 'nowMs').mockReturnValue(Date.now());
+  await run('import', 'to', at('out.jsonl')).finally(() => stopped.mockRestore());
   await run('export', 'to', at('again.jsonl'));
   const [out, again] = ['out.jsonl', 'again.jsonl'].map((name) => readFileSync(at(name), 'utf8'));
   const withoutTime = (text) => text.replace(/"expiresAt":"[^"]*"/, 'expires');
