@@ -3,7 +3,7 @@ import type { CallOptions } from './cell-ref.ts';
 
 /**
  * Samples the rows of many keyspaces in one statement. A token is a hash of the key, so the rows that follow a point on
- * the ring are a random sample, and the stretch of the ring that they span says how large a part it is.
+ * the ring are a random sample, and the part of the ring that they span gives its share of all rows.
  */
 export interface SizeSampler {
   /** Returns one sample for each request, in order. */

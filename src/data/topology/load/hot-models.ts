@@ -14,7 +14,7 @@ const reportKey = '$hot-models';
 /** Long enough for the splits and moves that would help. */
 const staysHotMs = 300_000;
 
-/** Tells every gateway's health check about the models whose last range stays hot. */
+/** Reports the models whose last range stays hot to every gateway's health check. */
 export class HotModels {
   readonly #deps: { readonly clock: Clock; readonly gossip: Gossip };
   #sinceMs: ReadonlyMap<string, number> = new Map();

@@ -64,8 +64,8 @@ export class Incarnations {
   }
 
   /**
-   * Stores new observations in a few other replicas, which take turns. Also detects replicas that another gateway has readmitted or that
-   * accept writes again.
+   * Stores new observations in a few other replicas, which take turns. Also detects replicas that another gateway has
+   * readmitted or that accept writes again.
    */
   async heartbeat(): Promise<void> {
     const { clock, replicas } = this.#deps;

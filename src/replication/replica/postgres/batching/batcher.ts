@@ -61,7 +61,7 @@ export class Batcher {
   readonly #shared: SharedConnections;
   readonly #sharer: Sharer;
   #closed = false;
-  /** A new gateway knows nothing of its load or its distance, so each batcher starts with a connection of its own. */
+  /** A new gateway knows nothing of its load or its distance, so each batcher starts with a separate connection. */
   #isNew = true;
   #reconnectAtMs = 0;
   /** The time of the current flush, shared by all checks in it. */

@@ -84,7 +84,7 @@ export class SharedConnections {
     this.#quickestMs = Math.min(elapsedMs, this.#quickestMs ?? Infinity);
   }
 
-  /** While the replica is busy, each batcher has connections of its own. */
+  /** While the replica is busy, each batcher has separate connections. */
   isBusy(nowMs: number): boolean {
     return nowMs - this.#busyMs < idleTimeoutMs;
   }

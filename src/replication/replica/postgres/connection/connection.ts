@@ -98,7 +98,7 @@ export function maxConnectMs(connectMs: number): number {
   return connectMs * maxHandshakeRoundTrips;
 }
 
-/** A setting that the server reports of its own accord when a session begins. */
+/** A setting that the server reports unasked when a session begins. */
 interface ParameterStatus {
   readonly parameterName: string;
   readonly parameterValue: string;
