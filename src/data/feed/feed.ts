@@ -6,7 +6,7 @@ import { StoreError } from '../../base/errors.ts';
 import { Limiter } from '../../base/runtime/limiter.ts';
 import { BookmarkScheduler } from './subscription/bookmarks.ts';
 import type { ChangesArguments, Feed } from './change-event.ts';
-import { createSubscription } from './subscription/create-subscription.ts';
+import { createSubscription, resumedEpoch } from './subscription/create-subscription.ts';
 import { feedLevelOf, readLevelOf } from './subscription/feed-level.ts';
 import { FeedMemory } from './feed-memory.ts';
 import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.ts';
@@ -53,7 +53,10 @@ export function createFeed(deps: FeedDeps): RunningFeed {
     sourcesChanged: () => [hub, localHub].forEach((each) => each.sourcesChanged()),
     async subscribe(caller, args) {
       const keyspace = await requireIndexedKeyspace(deps, caller, args);
-      const first = createSubscription(shared, { caller, keyspace, args });
+      const request = { caller, keyspace, args };
+      // The cursor may come from a gateway that is ahead. Only its topology can tell whether the keys have moved.
+      if (resumedEpoch(deps, request) > epoch()) await deps.refreshTopology?.();
+      const first = createSubscription(shared, request);
       const follower = new KeyspaceFollower({
         clock,
         limits: settings,
@@ -69,8 +72,6 @@ export function createFeed(deps: FeedDeps): RunningFeed {
       const stopWatching = keyspaces.watch(caller, keyspace.name, (now) => follower.update(now));
       followers.add(follower);
       metrics.subscriptions.inc();
-      // The cursor may come from a gateway that is ahead. Only its topology can tell whether the keys have moved.
-      if (first.resumedEpoch > epoch()) await deps.refreshTopology?.();
       await start(first, settings.readyMs).catch((error: unknown) =>
         follower.throw(error as Error),
       );

@@ -2,8 +2,9 @@ import { tokenOf, type Token } from '../placement/token.ts';
 import type { CellRef } from './cell-ref.ts';
 
 /**
- * Tells a log's readers that a key was written, so that those who do not follow it need not read. It has only hashes,
- * because any role that can connect to a database can listen to its notifications.
+ * Identifies a written key in a notification, so that a log reader that does not follow the key can skip a read. It
+ * contains only hashes, because any role that can connect to a database can listen to its notifications. A collision
+ * causes only a needless read.
  */
 export interface WriteNotice {
   readonly keyspace: Token;
@@ -12,9 +13,9 @@ export interface WriteNotice {
   readonly key: Token;
 }
 
-/** Enough to tell the partitions of a model apart. */
+/** This many characters of a key identify its partition in a model with `partitionBy`. */
 export const noticePrefixLength = 8;
-/** The payload of a NOTIFY must be shorter than 8,000 bytes, and a notice takes 16. */
+/** The payload of a NOTIFY must be shorter than 8,000 bytes, and an encoded notice takes 16 bytes. */
 export const maxNotices = 256;
 const noticeBytes = 12;
 
@@ -26,7 +27,7 @@ export function noticeOf({ tenant, storageName, key }: CellRef): WriteNotice {
   };
 }
 
-/** Gateways of different releases share this format, so another one needs a payload that `decodeNotices` rejects. */
+/** Gateways of different releases read this payload. A new format must therefore be one that `decodeNotices` rejects. */
 export function encodeNotices(notices: readonly WriteNotice[]): string {
   const bytes = Buffer.allocUnsafe(notices.length * noticeBytes);
   let offset = 0;
@@ -35,7 +36,7 @@ export function encodeNotices(notices: readonly WriteNotice[]): string {
   return bytes.toString('base64url');
 }
 
-/** Returns undefined if the payload lists no keys, as those of older gateways do. Any key may then have changed. */
+/** Returns undefined if the payload is empty, like an older gateway's, or has another format. Any key may then have changed. */
 export function decodeNotices(payload = ''): readonly WriteNotice[] | undefined {
   if (!/^(?:[\w-]{16})+$/.test(payload)) return undefined;
   const bytes = Buffer.from(payload, 'base64url');

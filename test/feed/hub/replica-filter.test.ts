@@ -19,8 +19,12 @@ test('a range is read only while it has a subscriber', () => {
   filter.add(parseSelector(keyspace, { key: 'a' }));
   filter.add(ofPrefix);
   expect(filter.forRead().ranges).toEqual([{ ...keyspace, from: 'a', to: 'b' }]);
+  expect(filter.forRead().keyFilter.keyspaces).toMatchObject([keyspace]);
   filter.remove(ofPrefix);
   expect(filter.forRead()).toMatchObject({ ranges: [], keyFilter: { keyspaces: [keyspace] } });
+  filter.add(ofPrefix);
+  filter.remove(parseSelector(keyspace, { key: 'a' }));
+  expect(filter.forRead()).toMatchObject({ ranges: [keyspace], keyFilter: { keyspaces: [] } });
 });
 
 test.each([

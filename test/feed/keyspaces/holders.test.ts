@@ -248,13 +248,67 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
       expect(here.feed.hub.replicas.toSorted()).toEqual(owners(mine));
     }));
 
-  test('a cursor from just after a split resumes without a gap at a gateway that is behind', () =>
-    onSix(async ({ world, here, there }) => {
+  test('a subscription gets a gap if its gateway learns of whole moves while it resumes', () =>
+    onSix(async ({ world, here, there, put, owners }) => {
+      const open = await subscribe(here, mine);
+      const cursors = open.map(({ cursor }) => cursor);
+      await Promise.all(open.map(({ events }) => events.return()));
+      world.network.block(here.name, 'current');
+      const { point } = rangesIn(managerOf(there).current, keyspaceOf(world))[0];
+      await moveAway(world, owners(mine));
+      await finish(world);
+      await put(`${mine}1`);
+      await edit(world, (ranges) => moveTo(ranges, '', point));
+      await finish(world);
+      // The subscriptions wait for this replica before they start.
+      isolate(world, here, owners(mine)[0]);
+      const resuming = subscribe(here, mine, cursors);
+      await world.sleep(50);
+      here.assembled.cluster.adopt(there.assembled.cluster.topology);
+      world.network.unblock(here.name, 'current');
+      const resumed = await resuming;
+      await world.sleep(5_000);
+      expect(resumed.map((one) => keysOf(one)[0])).toEqual([gap, gap]);
+    }));
+
+  test('a silent replica that never held its keys does not disturb a subscription that resumes after a move', () =>
+    withRangesOn(
+      7,
+      async ({ world, here, put, owners }) => {
+        const open = await subscribe(here, mine);
+        const cursors = open.map(({ cursor }) => cursor);
+        await Promise.all(open.map(({ events }) => events.return()));
+        const old = owners(mine);
+        await moveAway(world, old);
+        await finish(world);
+        await world.sleep(1_000);
+        const { id } = world.servers.find(({ id }) => ![...old, ...owners(mine)].includes(id));
+        isolate(world, here, id);
+        const startMs = world.schedule.nowMs;
+        const resumed = await subscribe(here, mine, cursors);
+        // In virtual time. A call to the silent replica fails after 400 ms, and a warm-up waits for 2 s.
+        expect(world.schedule.nowMs - startMs).toBeLessThan(400);
+        await put(`${mine}1`);
+        await world.sleep(1_000);
+        const lines = consistency === 'ONE' ? [`${mine}1`] : [gap, `${mine}1`];
+        expect(resumed.map(keysOf)).toEqual([lines, lines]);
+        world.network.heal();
+        await world.sleep(8_000);
+        expect(resumed.map(keysOf)).toEqual([[], []]);
+        expect(listedIn(world, resumed[0].cursor)).toEqual(owners(mine));
+      },
+      { initialMembers: 7, settings: { bookmarkMs: 1_000 } },
+    ));
+
+  test('a cursor from just after a split resumes without a gap or other replicas at a gateway that is behind', () =>
+    onSix(async ({ world, here, there, owners }) => {
       await managerOf(here).refresh();
       await edit(world, (ranges) => splitAt(ranges, '1'));
-      const { cursor } = await follow(there, { keyspace: 'k', consistency });
+      const args = { keyspace: 'k', prefix: mine, consistency };
+      const { cursor } = await follow(there, args);
       expect(managerOf(here).current.epoch).toBeLessThan(managerOf(there).current.epoch);
-      const resumed = await follow(here, { keyspace: 'k', consistency, after: cursor });
+      const resumed = await follow(here, { ...args, after: cursor });
+      expect(here.feed.hub.replicas.toSorted()).toEqual(owners(mine));
       await world.sleep(1_000);
       expect(resumed.lines).toEqual([]);
     }));

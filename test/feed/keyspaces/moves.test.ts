@@ -4,7 +4,7 @@ import { isKeyMoving, MoveHistory } from '../../../src/data/feed/keyspaces/moves
 import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
 import { createTopology } from '../../../src/replication/placement/membership.ts';
 import { startChange } from '../../../src/data/topology/record.ts';
-import { follow, put, simulated } from '../simulated.ts';
+import { caller, follow, put, simulated } from '../simulated.ts';
 
 const gap = `gap: ${gapReasons['moved']}`;
 const fiveReplicas = { replicas: 5, initialMembers: 4 };
@@ -78,6 +78,21 @@ test.each([
   }, fiveReplicas),
 );
 
+test('the subscriber of a dropped keyspace that no longer fits does not keep others from moving', () =>
+  simulated(async (world) => {
+    const [here] = world.gateways;
+    await world.createKeyspace('t', 'wide', { replicationFactor: 4 });
+    await world.createKeyspace('t', 'k', {});
+    await follow(here, { keyspace: 'wide' });
+    const { lines } = await follow(here, { keyspace: 'k', consistency: 'QUORUM' });
+    await here.store.dropKeyspace(caller, 'wide');
+    const { cluster } = here.assembled;
+    const { topology } = cluster;
+    cluster.adopt({ ...topology, epoch: topology.epoch + 4, members: topology.members.slice(1) });
+    await world.sleep(10);
+    expect(lines).toEqual([gap]);
+  }, fiveReplicas));
+
 const members = ['a', 'b', 'c', 'd', 'e'].map((id) => ({ id }));
 const at = (epoch, more = {}) => createTopology({ epoch, members, ...more });
 const keyspace = { ...keyspaceDefaults, tenant: 't', name: 'k', storageName: 'k' };
@@ -102,6 +117,8 @@ test('a range move affects only subscriptions that overlap the range', () => {
     true,
     false,
   ]);
+  // The ranges in the topology decide, whichever partitioner the keyspace was created with.
+  expect(step.affects(whole)).toBe(true);
 });
 
 test('keys may have moved away and back while a gateway missed four epochs', () => {
@@ -116,8 +133,11 @@ test('a cursor that the history does not cover may have moved', () => {
   epoch = 12;
   const hasMoved = (since) => history.mayHaveMovedSince(since, whole);
   expect([9, 10, 12, 13].map(hasMoved)).toEqual([true, false, false, true]);
-  for (; epoch < 200; epoch += 2) history.record(at(epoch), at(epoch + 2));
-  expect([10, 190].map(hasMoved)).toEqual([true, false]);
+  // Splits take no room in the history.
+  for (; epoch < 100; epoch++) history.record(at(epoch), at(epoch + 1));
+  expect([10, 90].map(hasMoved)).toEqual([false, false]);
+  for (; epoch < 300; epoch += 2) history.record(at(epoch), at(epoch + 2));
+  expect([10, 290].map(hasMoved)).toEqual([true, false]);
 });
 
 test.each(['JOINT', 'NEW'])('a key is moving in %s only if its replicas change', (stage) => {

@@ -75,6 +75,7 @@ test('a cursor from another cluster resumes with a gap', async () => {
 test.each([
   ['QUORUM', 'FeedGap', 2],
   ['ONE', 'FeedBookmark', 2],
+  ['QUORUM', 'FeedGap', 9],
   ['ONE', 'FeedGap', 9],
 ] as const)(
   'a subscription at %s gets a %s after a move that ends in epoch %i',

@@ -27,13 +27,14 @@ export interface HubOptions {
   /** Called when a tail starts, when a side session opens, and by `sourcesChanged`. */
   readonly sources: () => readonly ChangeSource[];
   readonly pollMs?: number | undefined;
-  /** How long a page may wait for the other replicas' tails. Default: 250. */
+  /** How long a page may wait for the other replicas' tails, and a subscriber for its former holders. Default: 250. */
   readonly holdMs?: number | undefined;
   /** How long a tail keeps running after its last subscription has left. Default: 5000. */
   readonly lingerMs?: number | undefined;
   readonly maxQueuedCatchUps: number;
 }
 
+const defaultHoldMs = 250;
 const maxRunningCatchUps = 12;
 /** Subscribers wait for the tails in steps, so that a stall of the gateway counts as only one of them. */
 const joinStepMs = 1_000;
@@ -150,19 +151,20 @@ export class Hub {
    * of tails joined. It joins the others when they respond.
    */
   async waitUntilJoined(subscriber: Subscriber, timeoutMs: number): Promise<number> {
-    const { clock } = this.#options;
+    const { clock, holdMs = defaultHoldMs } = this.#options;
     let deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
       const member = this.#members.get(subscriber);
       if (!member) return 0;
-      const isWaiting = member.readsAtAttach
-        .keys()
-        .some(
-          (replica) => !member.joined.has(replica) && this.#tails.get(replica)?.isDown === false,
-        );
+      const awaited = [...member.readsAtAttach.keys()].filter(
+        (replica) => !member.joined.has(replica) && this.#tails.get(replica)?.isDown === false,
+      );
       const nowMs = clock.monotonicMs();
+      // After a move, any replica is a former holder, although most never held the keys.
+      if (awaited.every((replica) => subscriber.holders.former.includes(replica)))
+        deadlineMs = Math.min(deadlineMs, nowMs + holdMs);
       const remainingMs = deadlineMs - nowMs;
-      if (!isWaiting || remainingMs <= 0) return member.joined.size;
+      if (awaited.length === 0 || remainingMs <= 0) return member.joined.size;
       const tailChanged = new Promise<void>((resolve) => (member.onTailChange = resolve));
       await withTimeout(clock, tailChanged, Math.min(remainingMs, joinStepMs));
       if (remainingMs > joinStepMs)
@@ -335,7 +337,7 @@ export class Hub {
 
   /** Returns a promise while a change waits for its merge. The tails then wait too, which must not count as slow. */
   #drain(): Promise<void> | undefined {
-    const { clock, log } = this.#options;
+    const { clock, log, holdMs = defaultHoldMs } = this.#options;
     const order = this.#order;
     const draining = order.drain((released) =>
       withPauses(clock, () => order === this.#order && this.#dispatch(released)),
@@ -346,7 +348,7 @@ export class Hub {
       this.#cancelHoldTimer = undefined;
     } else {
       // A frozen replica is detected only by a timeout, and must not block the others until then.
-      this.#cancelHoldTimer ??= this.#options.clock.after(this.#options.holdMs ?? 250, () => {
+      this.#cancelHoldTimer ??= clock.after(holdMs, () => {
         this.#cancelHoldTimer = undefined;
         for (const replica of this.#order.awaitedReplicas()) this.#order.stopWaitingFor(replica);
         void this.#drain();

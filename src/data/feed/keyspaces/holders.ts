@@ -1,8 +1,8 @@
-import { StoreError } from '../../../base/errors.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
 import type { Placement } from '../../../replication/placement/placement.ts';
 import type { RegionLayout } from '../../../replication/placement/regions.ts';
 import type { ChangeSource } from '../../../replication/replica/change-source.ts';
+import { unlessRejected } from '../../metadata/cluster/placements.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { listedKeys, type Selector } from '../selector.ts';
 
@@ -91,16 +91,12 @@ export class Holders {
   }
 
   /**
-   * Follows the current topology. If the keyspace's record is ahead of that, nothing changes until the next call. With
-   * `keepsFormer`, it drops no replica.
+   * Follows the current topology. Nothing changes if that cannot place the keyspace, because its record is ahead or it
+   * has been dropped. With `keepsFormer`, it drops no replica.
    */
   update(keyspace: Keyspace, keepsFormer: boolean): HolderChange {
     const before = this.#replicas;
-    try {
-      this.#placement = this.#deps.placementOf?.(keyspace);
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-    }
+    this.#placement = unlessRejected(() => this.#deps.placementOf?.(keyspace)) ?? this.#placement;
     this.#owners = this.#findOwners();
     this.keep(keepsFormer ? before : []);
     const after = this.#replicas;

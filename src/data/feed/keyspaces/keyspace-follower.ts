@@ -13,8 +13,6 @@ export interface Generation {
   readonly check?: (keyspace: Keyspace) => Error | undefined;
   /** Follows the keys to their current replicas. `step` is set if data may have moved since the last call. */
   readonly relocate: (step?: MoveStep) => void;
-  /** The epoch of the cursor that the subscription resumes from, or 0. */
-  readonly resumedEpoch: number;
   /** The latest known settings of this generation. */
   keyspace: Keyspace;
 }

@@ -55,8 +55,13 @@ export class CatchUp {
         await clock.sleep(retryMs);
       }
     };
-    await Promise.all(holders.replicas.map(attempt));
-    if (holders.replicas.every((replica) => this.#progress.get(replica).isWarmedUp)) return;
+    // After a move, any replica is a former holder. One without a position has delivered nothing.
+    const needed = holders.replicas.filter(
+      (replica) =>
+        !holders.former.includes(replica) || 'seen' in this.#progress.get(replica).resumePoint,
+    );
+    await Promise.all(needed.map(attempt));
+    if (needed.every((replica) => this.#progress.get(replica).isWarmedUp)) return;
     this.#progress.raiseHorizon(this.#progress.createdAtMs * 1000 + clockSlackUs);
     seen.raiseHorizon(this.#progress.horizonUs);
   }

@@ -109,7 +109,6 @@ export function createSubscription(
   const { selection } = selector;
   const generation: Generation = {
     keyspace,
-    resumedEpoch: after?.epoch ?? 0,
     subscription: selection
       ? createLiveQuery(shared, parts, selection)
       : createKeySubscription(shared, parts),
@@ -219,7 +218,9 @@ function createLiveQuery(
   const { deps, settings } = shared;
   const { caller, keyspace, args, common, level } = parts;
   const query = { ...parseConditions(args), index: selection.index.name };
-  const reachesAll = () => common.holders.replicas.every((replica) => common.hub.isLive(replica));
+  const { holders, hub } = common;
+  const reachesAll = () =>
+    holders.replicas.every((replica) => hub.isLive(replica) || holders.former.includes(replica));
   const options = {
     ...common,
     selector: { ...parts.selector, selection },
@@ -242,6 +243,13 @@ function selectorOf({ caller, keyspace, args }: SubscriptionRequest): Selector {
   // As in `find`, a condition on the partition field implies a key prefix.
   const keyPrefix = keyPrefixOf(keyspace, selection.index, parseConditions(args));
   return { ...parseSelector(names, { ...args, keyPrefix }), selection };
+}
+
+/** Returns the epoch of the cursor that the subscription resumes from, or 0. Throws if the cursor is invalid. */
+export function resumedEpoch(deps: FeedDeps, request: SubscriptionRequest): number {
+  if (typeof request.args.after !== 'string') return 0;
+  const resumed = resumedCursor(deps, request, selectorOf(request));
+  return typeof resumed === 'object' ? resumed.epoch : 0;
 }
 
 function resumedCursor(

@@ -35,6 +35,8 @@ export class Subscription<T> implements Subscriber {
   readonly #options: SubscriptionOptions<T>;
   readonly #progress: ProgressTracker;
   #started = false;
+  /** Set if a move needs a gap before the start. */
+  #earlyGap: 'moved' | undefined;
   #hasSentSnapshot: boolean;
   readonly #catchUp: CatchUp;
   /** Resolves before any change is emitted; see `CatchUp.warmUpAll`. */
@@ -72,7 +74,7 @@ export class Subscription<T> implements Subscriber {
     if (joined === 0 || this.queue.closed) return false;
     for (const replica of this.holders.replicas) this.#progress.get(replica);
     this.#started = true;
-    const gap = openingGap(this.#options);
+    const gap = openingGap(this.#options) ?? this.#earlyGap;
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     if (bookmark) this.#emit({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
     if (gap) this.#emitGap(gap);
@@ -98,13 +100,14 @@ export class Subscription<T> implements Subscriber {
     this.#receive({ kind: 'change', replica, change, early });
   }
 
-  /** Before the start, `openingGap` decides on the gap of a resumed subscription. */
   onMove(move: Relocation): void {
-    const { hub, clock, after } = this.#options;
+    const { hub, clock } = this.#options;
     this.#progress.relocate(move, this.#started ? clock.nowMs() : undefined);
     this.#takeBuffered((step) => move.dropped.includes(step.replica));
     hub.relocate(this);
-    if (move.needsGap && (this.#started || !after)) this.#emitGap('moved');
+    if (!move.needsGap) return;
+    if (this.#started) this.#emitGap('moved');
+    else this.#earlyGap = 'moved';
   }
 
   onFormerLogRead(replica: string): void {
