@@ -29,9 +29,12 @@ export class Bench {
   readonly #pageBytes: number;
   readonly #topology: TopologyOptions | undefined;
 
-  /** Hints are off by default, because they would mask read repair. */
+  /**
+   * `count` can list each replica's region, and the gateways are then in the first. Hints are off by default, because
+   * they would mask read repair.
+   */
   constructor(
-    count = 3,
+    count: number | readonly string[] = 3,
     hints: Partial<HintSettings> = { enabled: false },
     pageBytes = Infinity,
     topology?: TopologyOptions,
@@ -39,8 +42,10 @@ export class Bench {
     this.#hints = hints;
     this.#topology = topology;
     this.#pageBytes = pageBytes;
-    this.replicas = Array.from({ length: count }, (_, index) => {
-      return new FaultyReplica({ id: `replica-${index + 1}`, clock: this.clock });
+    const regions = typeof count === 'number' ? Array.from({ length: count }, () => '') : count;
+    this.replicas = regions.map((region, index) => {
+      const id = `replica-${index + 1}`;
+      return new FaultyReplica({ id, clock: this.clock, ...(region && { region }) });
     });
     this.addGateway();
   }
@@ -61,6 +66,7 @@ export class Bench {
       log: silentLog,
       metrics: createMetrics(),
       replicas: this.replicas,
+      region: this.replicas[0]?.region,
       partitions: 16,
       signingKeys: ['the key of this bench'],
       timeouts: { requestMs, mintMs },

@@ -1,10 +1,10 @@
+import type { Cell } from '../../replication/causality/cell.ts';
 import type { Topology } from '../../replication/placement/membership.ts';
 import { majority } from '../../replication/placement/quorum.ts';
 import type { RepairKeyspace } from '../../replication/repair/anti-entropy/repair-keyspace.ts';
 import type { Barrier, CellSource, SnapshotPosition } from '../../replication/replica/barrier.ts';
 import type { Cluster } from '../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
-import { computeCoverage } from './coverage.ts';
 
 /** One replica's part of a cut. */
 export interface CutPart {
@@ -13,17 +13,20 @@ export interface CutPart {
   readonly snapshot: CellSource;
 }
 
-export interface CutTiming {
+export interface CutDetails {
   /** A time at which all barriers stood, in ms since 1970. */
   readonly atMs: number;
   /** The time from the first `hold` to the last `release`, which bounds the pause of writes. */
   readonly pausedMs: number;
+  /** For a cut of the past: returns the join of what the replicas have stored in a transaction's record since. */
+  readonly readLaterRecord?: (transaction: string) => Promise<Cell>;
 }
 
 /** Snapshots that show several replicas as they were at one instant. They hold back vacuum until `close`. */
 export class Cut {
   readonly atMs: number;
   readonly pausedMs: number;
+  readonly readLaterRecord: CutDetails['readLaterRecord'];
   /** Places keys as they were placed at the cut. It never adopts a later topology. */
   readonly cluster: Cluster;
   /** By replica ID. */
@@ -32,9 +35,10 @@ export class Cut {
   readonly snapshots: Set<CellSource>;
   readonly #parts: readonly CutPart[];
 
-  constructor(parts: readonly CutPart[], cluster: Cluster, { atMs, pausedMs }: CutTiming) {
-    this.atMs = atMs;
-    this.pausedMs = pausedMs;
+  constructor(parts: readonly CutPart[], cluster: Cluster, details: CutDetails) {
+    this.atMs = details.atMs;
+    this.pausedMs = details.pausedMs;
+    this.readLaterRecord = details.readLaterRecord;
     this.cluster = cluster;
     this.positions = new Map(parts.map(({ snapshot, position }) => [snapshot.id, position]));
     this.snapshots = new Set(parts.map(({ snapshot }) => snapshot));
@@ -56,7 +60,7 @@ export function topologyOfCut(topology: Topology): Topology {
   return topology.move?.stage === 'FILL' ? { ...topology, move: undefined } : topology;
 }
 
-/** `computeCoverage` counts only the old replicas of each region during a move, so this also counts all of them. */
+/** Unlike `computeCoverage`, it counts both sides of a move, because some gateways may be a stage ahead of a cut. */
 export function coversMajorities(
   keyspace: RepairKeyspace,
   replicas: ReadonlySet<{ readonly id: string }>,
@@ -66,6 +70,8 @@ export function coversMajorities(
     const primaries = keyspace.primariesOf(partition);
     const copies = primaries.length - keyspace.joiningReplicasOf(partition).length;
     if (primaries.filter(({ id }) => !read.has(id)).length >= majority(copies)) return false;
+    for (const { replicas: ids } of keyspace.regionLayouts?.(partition).flat() ?? [])
+      if (ids.filter((id) => !read.has(id)).length >= majority(ids.length)) return false;
   }
-  return computeCoverage(keyspace, replicas).incompletePartitions === 0;
+  return true;
 }

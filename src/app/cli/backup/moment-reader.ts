@@ -36,7 +36,7 @@ export class MomentReader {
     this.base = new BaseCollector(cut, assembled);
     this.#assembled = assembled;
     this.#records = systemKeyspace(assembled, recordKeyspaceName);
-    this.#verdicts = new CutVerdicts(assembled.intents, (id) => this.#readRecord(id));
+    this.#verdicts = new CutVerdicts(assembled.intents, (id) => this.#readRecord(id), cut);
   }
 
   /** Pauses writes briefly. The caller must close the reader's cut. */

@@ -5,13 +5,15 @@ import { restoreRecords } from '../../../../src/app/cli/backup/restore.ts';
 import { ballotOf } from '../../../../src/replication/causality/cell.ts';
 import { keepSiblings } from '../../../../src/replication/causality/convergence.ts';
 import { PI } from '../../../../src/replication/causality/dot.ts';
+import { joinInto } from '../../../../src/replication/repair/join-into.ts';
 import { me } from '../../../support/bench.ts';
+import { regionsOf } from '../../../topology/region-world.ts';
 import { changesOf, idsOf, openMovingSite } from './changes.ts';
 import { valuesIn } from './site.ts';
 
 /** Six replicas, of which the first three are members, and the keyspace "carts". */
-async function openShop(settings = {}, members = idsOf(1, 2, 3)) {
-  const site = await openMovingSite(6, members);
+async function openShop(settings = {}, members = idsOf(1, 2, 3), replicas = 6) {
+  const site = await openMovingSite(replicas, members);
   const { bench } = site;
   const run = async (work) => {
     const result = await bench.run(work);
@@ -23,13 +25,26 @@ async function openShop(settings = {}, members = idsOf(1, 2, 3)) {
   const at = (key) => ({ keyspace: 'carts', key });
   return {
     ...{ ...site, carts, changes, run },
-    put: (key, value) =>
-      run(bench.store.put(me, { ...at(key), value: `${value}`, overwrite: true }, {})),
-    delete: (key) => run(bench.store.delete(me, at(key), { level: 'ALL' })),
+    put: (key, value, level) =>
+      run(bench.store.put(me, { ...at(key), value: `${value}`, overwrite: true }, { level })),
+    delete: (key, level = 'ALL') => run(bench.store.delete(me, at(key), { level })),
+    start: (name, ...args) => run(changes[name](...args)),
+    /** Pauses the change at the start of a stage. */
+    pauseIn: (stage) => run(changes.reach(stage).then(() => changes.pause())),
+    /** Runs `work` while the replicas with these numbers are down. */
+    async without(numbers, work) {
+      const down = idsOf(...numbers).map((id) => bench.replica(id));
+      for (const replica of down) replica.all('down');
+      const result = await work();
+      await bench.clock.advance(500);
+      for (const replica of down) replica.all(undefined);
+      await bench.clock.advance(2_000);
+      return result;
+    },
     change: (name, ...args) => run(changes[name](...args).then(changes.finish)),
     backUp: () => run(site.backUp()),
     mark: () => run(site.mark()),
-    at: (base, { atMs }) => run(site.backUpAt(base, atMs)),
+    at: (base, { atMs }, overrides) => run(site.backUpAt(base, atMs, overrides)),
     unconfigure(...ids) {
       const kept = site.sources.filter(({ id }) => !ids.includes(id));
       site.sources.splice(0, Infinity, ...kept);
@@ -77,6 +92,141 @@ describe.each(['SIBLINGS', 'LAST_WRITE_WINS'])('a key that moves (%s)', (conflic
   });
 });
 
+describe('whichever logs cannot be read, the result is exact or refused', () => {
+  const inRegions = (copies) => [
+    { regions: regionsOf(copies), partitioner: 'RANGE' },
+    idsOf(1, 2, 3, 4, 5, 6, 7),
+    ['eu', 'eu', 'eu', 'us', 'us', 'us', 'us'],
+  ];
+  const cancel = async (shop, members) => {
+    await shop.start('members', members);
+    await shop.change('cancel');
+  };
+  /** Replica 3 misses the deletion of "a". An hour later, repair passes its value to `receiver`. */
+  async function missDeletion(shop) {
+    const { bench, carts } = shop;
+    await shop.put('a', 1, 'ALL');
+    const cell = bench.held(bench.replica('replica-3'), carts, 'a');
+    await shop.without([3], () => shop.delete('a', 'QUORUM'));
+    bench.clock.skewMs += 3_600_000;
+    return (receiver) =>
+      joinInto(
+        bench.replica(receiver).inner,
+        { ...bench.place(carts, 'a'), cell },
+        { deadlineMs: Infinity },
+      );
+  }
+
+  /** Each has the arguments of `openShop`, the steps after the base, which can return the mark, and the values. */
+  const cases = {
+    'a region has a write, and loses its copies': [
+      inRegions({ eu: 3, us: 3 }),
+      async (shop) => {
+        await shop.without([3, 4, 5, 6, 7], () => shop.put('a', 1, 'LOCAL_QUORUM'));
+        await shop.change('copies', { us: 3 });
+      },
+      { a: 1 },
+    ],
+    'a region has a write of NEW, and the mark is still in JOINT': [
+      inRegions({ eu: 1, us: 3 }),
+      async (shop) => {
+        const old = shop.bench.holders(shop.carts, 'a').find(({ region }) => region === 'eu');
+        await shop.start('copies', { eu: 3, us: 3 });
+        await shop.pauseIn('NEW');
+        await shop.run(shop.bench.gateway.directory.reload(me.tenant, 'carts'));
+        await shop.without([old.id.at(-1), 4, 5, 6, 7], () => shop.put('a', 1, 'LOCAL_QUORUM'));
+        const mark = await shop.mark();
+        return { ...mark, epoch: mark.epoch - 1 };
+      },
+      { a: 1 },
+    ],
+    'replicas are down in every stage': [
+      [],
+      async (shop) => {
+        await shop.start('members', idsOf(1, 2, 4));
+        for (const [stage, down] of Object.entries({ FILL: 1, JOINT: 2, NEW: 1 })) {
+          await shop.pauseIn(stage);
+          await shop.without([down], () => shop.put(stage, 1));
+          await shop.start('pause', false);
+        }
+        await shop.run(shop.changes.finish());
+      },
+      { FILL: 1, JOINT: 1, NEW: 1 },
+    ],
+    'a move is canceled in JOINT': [
+      [],
+      async (shop) => {
+        await shop.start('members', idsOf(1, 4, 5));
+        await shop.pauseIn('JOINT');
+        await shop.without([1], () => shop.put('a', 1));
+        await shop.change('cancel');
+        await shop.without([2], () => shop.put('b', 1));
+      },
+      { a: 1, b: 1 },
+    ],
+    'a canceled move receives a value that was deleted long ago': [
+      [],
+      async (shop) => {
+        const repair = await missDeletion(shop);
+        await shop.start('members', idsOf(1, 2, 4));
+        await shop.pauseIn('FILL');
+        await repair('replica-4');
+        await shop.change('cancel');
+        await shop.change('members', idsOf(4, 5, 6));
+      },
+      {},
+    ],
+    'a lost replica had logged an earlier move': [
+      [],
+      async (shop) => {
+        await shop.without([1, 2], () => shop.put('a', 1, 'ONE'));
+        await cancel(shop, idsOf(1, 2, 3, 4));
+        await shop.without([3], () => shop.change('members', idsOf(1, 2, 4), idsOf(3)));
+      },
+      {},
+    ],
+    'a lost replica returns during its removal': [
+      [],
+      async (shop) => {
+        await shop.without([1, 2], () => shop.put('a', 1, 'ONE'));
+        await shop.change('members', idsOf(1, 2, 4), idsOf(3));
+      },
+      {},
+    ],
+    'more ranges move than the topology record lists': [
+      [
+        { partitioner: 'RANGE', splitKeys: Array.from({ length: 130 }, (_, at) => `k${at}`) },
+        idsOf(1, 2, 3, 4),
+        4,
+      ],
+      async (shop) => {
+        for (const key of ['a', 'z']) await shop.put(key, 1);
+        await shop.change('move', () => 2_000_000_000);
+        expect(shop.bench.gateway.topology.manager.current.moved.since).toBeGreaterThan(1);
+      },
+      { a: 1, z: 1 },
+    ],
+  };
+
+  test.each(Object.entries(cases))('%s', async (_name, [setup, steps, expected]) => {
+    const shop = await openShop(...setup);
+    const base = await shop.backUp();
+    const mark = (await steps(shop)) ?? (await shop.mark());
+    expect(valuesIn(await shop.backUp()).carts).toEqual(expected);
+    const stateFrom = async (sources) =>
+      valuesIn(await shop.at(base, mark, { sources, marks: [mark] })).carts;
+    expect(await stateFrom(shop.sources)).toEqual(expected);
+    const orRefused = (error) =>
+      /Too many replicas cannot be replayed|lack a topology/.test(error.message) ? expected : error;
+    for (const [index, first] of shop.sources.entries())
+      for (const second of shop.sources.slice(index)) {
+        const read = shop.sources.filter((source) => source !== first && source !== second);
+        const state = await stateFrom(read).catch(orRefused);
+        expect([first.id, second.id, state]).toEqual([first.id, second.id, expected]);
+      }
+  });
+});
+
 test('a removed replica is needed only with a majority, and counts only up to its removal', async () => {
   const shop = await openShop();
   const base = await shop.backUp();
@@ -111,6 +261,30 @@ test('a lost replica is done without, unless it had the only copy', async () => 
   await expect(single.at(early, await single.mark())).rejects.toThrow(
     /Cannot back up acme\/carts at that time.*replica-3/,
   );
+});
+
+test('a replica that joined after the base does not count for what its restored database lacks', async () => {
+  const shop = await openShop({ partitioner: 'RANGE', replicationFactor: 1 });
+  const base = await shop.backUp();
+  await shop.change('members', idsOf(1, 2, 3, 4));
+  const { id, inner } = shop.bench.replica('replica-4');
+  let point = 0;
+  const moveUntil = async (isHeld) => {
+    while ((shop.bench.holders(shop.carts, 'a')[0].id === id) !== isHeld)
+      await shop.change('move', () => (point += 100_000_000));
+  };
+  await moveUntil(true);
+  const from = inner.changes.length;
+  await shop.put('a', 1);
+  await moveUntil(false);
+  const to = inner.changes.length - 1;
+  const mark = await shop.mark();
+  expect(valuesIn(await shop.at(base, mark)).carts).toEqual({ a: 1 });
+  const log = shop.sources.find((source) => source.id === id);
+  const { scan } = log;
+  log.scan = (window, onRow) =>
+    scan(window, (row) => (row.seq <= from || row.seq > to) && onRow(row));
+  await expect(shop.at(base, mark)).rejects.toThrow('replica-4 (its log does not cover epoch');
 });
 
 test('backups and periodic marks continue while a move waits for its new replicas', async () => {

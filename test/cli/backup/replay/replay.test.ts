@@ -104,6 +104,38 @@ describe.each(['prepared', 'committed'])('a transaction that is %s in the base',
   });
 });
 
+test.each([
+  ['aborted', 0, { ada: 100, bob: 100 }],
+  ['chosen', 2, { ada: 70, bob: 130 }],
+])(
+  'a commit that one replica had at the mark is %s later, and its record is purged',
+  async (_name, absent, expected) => {
+    const bank = await unsweptBank();
+    const { bench } = bank;
+    const shop = await openShop({}, openSite(bench));
+    const base = await shop.backUp();
+    const resume = await stall(bank, 'prepared');
+    for (const replica of bench.replicas.slice(1)) replica.only('swap', 'down');
+    await expect(resume()).rejects.toThrow();
+    for (const replica of bench.replicas) replica.all(undefined);
+    await bench.clock.advance(2_000);
+    const mark = await shop.mark();
+    const { ref } = bench.replicas[0].inner.changes.findLast(
+      (change) => change.ref.storageName === 'transactions',
+    );
+    bench.replicas[absent].all('down');
+    await bench.clock.advance(30_000);
+    await bank.second.transact({ writes: [put('ada', 1), put('bob', 1)] });
+    bench.replicas[absent].all(undefined);
+    await bench.clock.advance(2_000);
+    for (const { inner } of bench.replicas)
+      await inner.collect(ref, (await inner.read(ref)).digest, { deadlineMs: Infinity });
+    const records = await shop.at(base, mark);
+    expect(valuesIn(records).accounts).toEqual(expected);
+    expect(records.at(-1).end.moment).toHaveProperty('at');
+  },
+);
+
 describe('a commit from before the base, which lacks its record,', () => {
   async function committed() {
     const bank = await unsweptBank();

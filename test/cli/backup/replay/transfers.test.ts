@@ -1,8 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { seededRandom } from '../../../../src/base/runtime/random.ts';
-import { rangesIn } from '../../../../src/data/topology/range-edits.ts';
+import { placing } from '../../../../src/app/cli/backup/replay/topology-history.ts';
+import { keyspaceId, rangesIn } from '../../../../src/data/topology/range-edits.ts';
 import { at, consensusOnly, equals, put, valueOf } from '../../../service/transactions/support.ts';
 import { Bench, me } from '../../../support/bench.ts';
+import { regionsOf } from '../../../topology/region-world.ts';
 import { changesOf, idsOf, openMovingSite } from './changes.ts';
 import { openSite, valuesIn } from './site.ts';
 
@@ -13,7 +15,7 @@ const seeds = Array.from({ length: Number(process.env.REPLAY_SEEDS ?? 3) }, (_, 
  * Runs `operate` while clients transfer money, calls are slow or break, and one replica comes and goes. Each transfer
  * also writes a receipt, so the receipts of an exact state explain its balances.
  */
-async function runTransfers(seed, { site, settings, restMs, isOutage, operate }) {
+async function runTransfers(seed, { site, settings, restMs, isOutage, isDown, operate }) {
   const random = seededRandom(seed);
   const below = (limit) => Math.floor(random.next() * limit);
   const { bench } = site;
@@ -23,6 +25,7 @@ async function runTransfers(seed, { site, settings, restMs, isOutage, operate })
   const victim = bench.replicas[seed % 5];
   for (const replica of bench.replicas)
     replica.fate = () => {
+      if (replica === victim && isDown?.()) return 'down';
       const isFaulty = replica === victim && isOutage();
       if (isFaulty && clock.monotonicMs() % 900 > 700) return 'down';
       return isFaulty && below(40) === 0 ? 'cut' : { afterMs: 1 + below(12) };
@@ -98,11 +101,17 @@ function runInPlace(seed) {
   return runTransfers(seed, { site, isOutage: () => true, operate });
 }
 
-/** Changes the topology of seven replicas at random, and takes a mark or a backup in every stage. */
+/**
+ * Changes the topology of seven replicas at random, and takes a mark or a backup in every stage, some of them while a
+ * replica is down. Even seeds have two regions.
+ */
 async function runWithMoves(seed) {
   const all = idsOf(1, 2, 3, 4, 5, 6, 7);
-  const site = await openMovingSite(all.length, all.slice(0, 6));
+  const hasRegions = seed % 2 === 0;
+  const regions = all.map((_, index) => (index % 2 === 0 ? 'eu' : 'us'));
+  const site = await openMovingSite(hasRegions ? regions : all.length, all.slice(0, 6));
   const { bench } = site;
+  let isDown = false;
   const { manager } = bench.gateway.topology;
   const operate = async ({ below, keyspace, timed, transfers }) => {
     const changes = changesOf(bench, keyspace);
@@ -110,17 +119,35 @@ async function runWithMoves(seed) {
     const point = () => below(2 ** 32);
     const members = () => manager.current.members.map(({ id }) => id);
     const spare = () => all.filter((id) => !members().includes(id)).slice(0, 1);
-    const fewer = () => members().toSpliced(below(members().length), 1);
+    const fewer = () => {
+      const sizeOf = (id) =>
+        members().filter((other) => bench.replica(other).region === bench.replica(id).region)
+          .length;
+      const spared = members().filter((id) => sizeOf(id) > 2);
+      const leaving = spared[below(spared.length)];
+      return members().filter((id) => id !== leaving);
+    };
     const partition = () =>
       changes.partition(ranges().length > 0 ? [] : [{ from: '', point: point() }]);
     const ranged = (change) => () => (ranges().length > 0 ? change() : partition());
-    const move = ranged(() => changes.move(point));
+    /** Returns a point that shares few replicas with the first receipt, so that only former primaries have logged it. */
+    const farPoint = () => {
+      const holders = bench.holders(keyspace, 'receipt/0').map(({ id }) => id);
+      const overlap = (one) => {
+        const layout = { [keyspaceId(keyspace)]: [{ from: '', point: one }] };
+        const cluster = placing({ ...bench.gateway.cluster.topology, ranges: layout });
+        const primaries = cluster.repairView(keyspace).primariesOf(0);
+        return primaries.filter(({ id }) => holders.includes(id)).length;
+      };
+      return Array.from({ length: 30 }, point).reduce((a, b) => (overlap(b) < overlap(a) ? b : a));
+    };
+    const move = ranged(() => changes.move(farPoint));
     const kinds = [
       ranged(() => (ranges()[1] ? changes.merge(ranges()[1].from) : changes.split('d'))),
       ranged(() => changes.split(`receipt/${below(1e6)}`)),
       move,
       partition,
-      () => changes.copies(3 + below(3)),
+      () => changes.copies(hasRegions && below(2) === 0 ? { eu: 2 } : 3 + below(3)),
       () => changes.members([...fewer(), ...spare()]),
       () => changes.members(spare().length > 0 ? [...members(), ...spare()] : fewer()),
       () => changes.members(members().length > 5 ? fewer() : [...members(), ...spare()]),
@@ -128,12 +155,15 @@ async function runWithMoves(seed) {
     const [marks, backups] = [[], [await timed(site.backUp)]];
     for (let step = 0; step < 4; step += 1) {
       await (step === 1 ? move : kinds[(3 * seed + step + below(2)) % kinds.length])();
-      const canceledIn = ['FILL', 'JOINT'][step === 1 ? 2 : below(6)];
+      const canceledIn = ['FILL', 'JOINT'][[below(6), 2, seed % 2, below(6)][step]];
       for (const stage of ['FILL', 'JOINT', 'NEW']) {
         await changes.reach(stage);
         if (!manager.current.change) break;
+        isDown = below(2) === 0;
+        if (isDown) await bench.clock.sleep(300);
         if (below(4) === 0) backups.push(await timed(site.backUp));
         else marks.push(await timed(site.mark));
+        isDown = false;
         if (stage === canceledIn) await changes.cancel();
       }
       await changes.finish();
@@ -145,9 +175,10 @@ async function runWithMoves(seed) {
     return { base: backups[0].result, marks, backups };
   };
   const settings = { partitioner: 'RANGE', splitKeys: ['r'] };
-  // A move waits for a replica that is down.
-  const isOutage = () => !manager.current.change;
-  return runTransfers(seed, { site, settings, restMs: 800, isOutage, operate });
+  if (hasRegions) settings.regions = regionsOf({ eu: 2, us: 2 });
+  // A move waits for a replica that is down, and would never end if that happened every second.
+  const faults = { isOutage: () => !manager.current.change, isDown: () => isDown };
+  return runTransfers(seed, { site, settings, restMs: 800, ...faults, operate });
 }
 
 /** Returns the accounts whose balances the receipts do not explain. */

@@ -2,6 +2,7 @@ import {
   ballotOf,
   emptyCell,
   joinOutcomes,
+  latestUs,
   type Cell,
 } from '../../../../replication/causality/cell.ts';
 import type { Convergence } from '../../../../replication/causality/convergence.ts';
@@ -33,6 +34,11 @@ const minGraceMs = 15 * 60_000;
 /** Reports whether `cell` holds or has replaced every version of `other`. */
 export function hasSeenAll({ isLww, reflects }: Convergence, cell: Cell, other: Cell): boolean {
   return isLww ? reflects(cell, other.context) : includes(cell.context, other.context);
+}
+
+/** Reports whether a row was logged so long after its last write that a tombstone in between could have been purged. */
+export function isLate({ cell, atMs }: Pick<KnownState, 'cell' | 'atMs'>): boolean {
+  return atMs > latestUs(cell.context) / 1_000 + minGraceMs;
 }
 
 /**

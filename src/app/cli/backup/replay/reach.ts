@@ -6,8 +6,15 @@ import type { ClusterPosition, Mark } from '../../../../data/cuts/mark-log.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
 import { isTopologyKeyspace } from '../../../../data/topology/topology-manager.ts';
 import { displayName, type Base } from './base.ts';
-import { readWindow } from './log-window.ts';
-import { decidingSide, TopologyHistory, viewIn, type Era } from './topology-history.ts';
+import { gapReasons, readWindow } from './log-window.ts';
+import {
+  decidingSide,
+  removes,
+  TopologyHistory,
+  viewIn,
+  type Era,
+  type LoggedEpoch,
+} from './topology-history.ts';
 
 export function formatTime(atMs: number): string {
   return new Date(atMs).toISOString();
@@ -77,8 +84,8 @@ export class Reach {
     const keyspaces = cluster.systemKeyspaces.filter(isTopologyKeyspace);
     const window = { from: atMs - marginMs, keyspaces };
     const gap = await readWindow(source, window, (row) => this.#history.add(id, row));
-    // The history notices by itself if an epoch is missing.
-    if (gap !== undefined && !from) this.exclude(id, gap);
+    // The log of a replica with a position can be trimmed only before the base.
+    if (gap !== undefined && !(from && gap === gapReasons.trimmed)) this.exclude(id, gap);
   }
 
   exclude(replica: string, reason: string): void {
@@ -149,26 +156,28 @@ export class Reach {
   }
 
   /** Returns a replica's leg, or why it has none. */
-  #legOf(id: string, { mark, eras: [first], last }: Omit<Route, 'legs'>): Leg | string {
+  #legOf(id: string, { mark, eras, last }: Omit<Route, 'legs'>): Leg | string {
     const base = this.#options.base.position;
     const source = this.#options.sources.find((one) => one.id === id);
     const failure = this.#failures.get(id);
     if (!source || failure !== undefined) return failure ?? 'it is not in the configuration';
     const [from, to] = [base.replicas[id], mark.replicas[id]];
     const isIt = (member: { readonly id: string }): boolean => member.id === id;
-    if (!from && decidingSide((first ?? last).topology).members.some(isIt))
+    if (!from && decidingSide((eras[0] ?? last).topology).members.some(isIt))
       return 'it is not in the base';
+    const removals = eras.map((era) => era.topology).filter((topology) => removes(topology, id));
+    // The cluster has abandoned what only this replica had, even if it is running again.
+    if (removals.some(({ move }) => move?.lost?.includes(id))) return 'it was declared lost';
     const logged = this.#history.loggedBy(id);
-    // A replica that joined later may have been wiped since, so only the epochs that its log shows count.
     const start = from
       ? { source, from, afterEpoch: -Infinity }
-      : { source, from: base.atMs - marginMs, afterEpoch: logged[0]?.epoch ?? Infinity };
+      : { source, from: base.atMs - marginMs, afterEpoch: lastUnloggedEpoch(id, logged, eras) };
     if (to && (!from || from.incarnation === to.incarnation))
       return { ...start, to, beforeEpoch: Infinity };
     if (allMembers(last.topology).some(isIt)) return 'it did not take part in the mark';
     // A removed replica may have joined again after the mark, so its log counts only up to its removal.
-    const end = logged.findLast(({ epoch, stage }) => stage === 'NEW' && epoch < mark.epoch);
-    if (!end) return 'it was lost, or its log ends before its removal';
+    const end = logged.findLast((row) => row.isRemoval && row.epoch === removals.at(-1)?.epoch);
+    if (!end) return 'its log does not show its removal';
     return { ...start, to: end.seq, beforeEpoch: end.epoch };
   }
 
@@ -208,6 +217,23 @@ export class Reach {
     }
     return undefined;
   }
+}
+
+/**
+ * A replica that joined after the base may have been wiped or restored since. Repair then gives it back only the keys
+ * that it still holds, so its log counts from its first epoch, and from the last move that it does not show.
+ */
+function lastUnloggedEpoch(
+  id: string,
+  logged: readonly LoggedEpoch[],
+  eras: readonly Era[],
+): number {
+  const epochs = new Set(logged.map(({ epoch }) => epoch));
+  const missed = eras.findLast(
+    ({ topology: { epoch, members, move } }) =>
+      move?.stage === 'JOINT' && !epochs.has(epoch) && members.some((member) => member.id === id),
+  );
+  return Math.max(logged[0]?.epoch ?? Infinity, missed?.topology.epoch ?? 0);
 }
 
 function explain(failures: readonly string[]): string {

@@ -19,9 +19,9 @@ import type { BackupRecord } from '../records.ts';
 import { checkSelection, readBase, type Base, type BaseSelection } from './base.ts';
 import { CellSpool } from './cell-spool.ts';
 import { gapReasons, readWindow } from './log-window.ts';
-import { fromBase, hasSeenAll, statesAtMark } from './logged-cell.ts';
+import { fromBase, hasSeenAll, isLate, statesAtMark } from './logged-cell.ts';
 import { Reach, type Leg, type Route } from './reach.ts';
-import { historyIn, placing, type KeyHistory } from './topology-history.ts';
+import { decidersIn, historyIn, placing, type KeyHistory } from './topology-history.ts';
 
 export interface ReplayOptions {
   readonly assembled: AssembledStore;
@@ -54,7 +54,7 @@ export async function replay(
   // An attempt that loses a replica restarts without it, because the other replicas may show other metadata.
   for (;;) {
     const route = reach.routeTo(atMs);
-    const state = new ReplayedState({ base, route, reach, records });
+    const state = new ReplayedState({ base, route, reach, records, sources });
     try {
       if ((await state.load(system)) && (await state.loadEarlierRecords())) {
         const wanted = (await readMetadataAt(state.cut, assembled)).keyspaces.filter(isWanted);
@@ -76,11 +76,13 @@ interface ReplayedStateOptions {
   readonly reach: Reach;
   /** The keyspace of the transaction records. */
   readonly records: Keyspace;
+  readonly sources: readonly LogScanner[];
 }
 
 interface LoadedKeyspace extends StoredKeyspace {
   readonly convergence: Convergence;
   readonly historyOf: (key: string) => KeyHistory;
+  readonly wasDeciding: (replica: string, row: LogRow) => boolean;
 }
 
 /** The cells that the replicas held at a mark, in a temporary database. */
@@ -94,6 +96,7 @@ class ReplayedState {
   readonly #recent = new LRUCache<string, ReadonlyMap<string, Cell>>({ max: 128 });
   readonly #hasMoves: boolean;
   #lacksEarlierRecords = false;
+  #laterRecords: Promise<ReadonlyMap<string, Cell>> | undefined;
 
   constructor(options: ReplayedStateOptions) {
     const { mark, legs, eras, last } = options.route;
@@ -108,7 +111,9 @@ class ReplayedState {
       return { barrier, snapshot, position: { ...to, isAdmitted: true, fence: mark.epoch } };
     });
     const cluster = placing(topologyOfCut(last.topology));
-    this.cut = new Cut(parts, cluster, { atMs: mark.atMs, pausedMs: 0 });
+    const readLaterRecord = async (transaction: string): Promise<Cell> =>
+      (await (this.#laterRecords ??= this.#readLaterRecords())).get(transaction) ?? emptyCell;
+    this.cut = new Cut(parts, cluster, { atMs: mark.atMs, pausedMs: 0, readLaterRecord });
   }
 
   /** Returns false if a replica failed, and has been excluded from `reach`. */
@@ -120,7 +125,8 @@ class ReplayedState {
     const eras = route.eras.with(-1, { ...route.last, topology: this.cut.cluster.topology });
     for (const keyspace of keyspaces) {
       const [convergence, historyOf] = [convergenceOf(keyspace), historyIn(eras, keyspace)];
-      this.#loaded.set(keyspaceId(keyspace), { ...keyspace, convergence, historyOf });
+      const wasDeciding = decidersIn(eras, keyspace);
+      this.#loaded.set(keyspaceId(keyspace), { ...keyspace, convergence, historyOf, wasDeciding });
     }
     if (records) await this.#loadFile(records);
     const ids = new Set(keyspaces.map(keyspaceId));
@@ -149,6 +155,27 @@ class ReplayedState {
     });
   }
 
+  /** Joins what was logged after the mark for each record that is known at it. Throws if a replica of the mark fails. */
+  async #readLaterRecords(): Promise<ReadonlyMap<string, Cell>> {
+    const { route, records, sources } = this.#options;
+    const later = new Map<string, Cell>();
+    const add = (row: LogRow): void => {
+      if (this.#spool.get(row).length > 0)
+        later.set(row.key, join(later.get(row.key) ?? emptyCell, row.cell));
+    };
+    const read = async (source: LogScanner): Promise<readonly string[]> => {
+      const position = this.cut.positions.get(source.id);
+      const window = { from: position ?? route.mark.atMs, keyspaces: [records] };
+      const failure = await readWindow(source, window, add);
+      return position && failure !== undefined ? [`${source.id} (${failure})`] : [];
+    };
+    const failures = (await Promise.all(sources.map(read))).flat();
+    if (failures.length === 0) return later;
+    throw new Error(
+      `Cannot tell whether a transaction at the mark committed, because some change logs cannot be read: ${failures.join(', ')}. Run the command again.`,
+    );
+  }
+
   /** Excludes each replica for which `read` returns a failure. Returns true if there is none. */
   async #readLegs(read: (leg: Leg) => Promise<string | undefined>): Promise<boolean> {
     const { route, reach } = this.#options;
@@ -166,9 +193,11 @@ class ReplayedState {
 
   /** A row includes the one before, unless the key was purged or handed over in between. Only moves make that matter. */
   #putLogged(source: string, row: LogRow): void {
+    const { convergence, wasDeciding } = this.#keyspaceOf(row);
+    // Repair can pass a deleted value to a joining replica, where it would look like one that was restored.
+    if (this.#hasMoves && isLate(row) && !wasDeciding(source, row)) return;
     const before = this.#hasMoves && this.#spool.last(row, source);
-    if (before && !hasSeenAll(this.#keyspaceOf(row).convergence, row.cell, before))
-      this.#spool.preserve(row, source);
+    if (before && !hasSeenAll(convergence, row.cell, before)) this.#spool.preserve(row, source);
     this.#spool.put(row, { source, cell: row.cell, atMs: row.atMs });
   }
 

@@ -1,9 +1,5 @@
 import { ballotOf } from '../../../../replication/causality/cell.ts';
-import {
-  allMembers,
-  type MoveStage,
-  type Topology,
-} from '../../../../replication/placement/membership.ts';
+import { allMembers, type Topology } from '../../../../replication/placement/membership.ts';
 import type { RepairKeyspace } from '../../../../replication/repair/anti-entropy/repair-keyspace.ts';
 import type { GuardedReplica } from '../../../../replication/replica/guard/guarded-replica.ts';
 import type { LogRow } from '../../../../replication/replica/log-scanner.ts';
@@ -25,7 +21,8 @@ export interface Era {
 /** A row in which a replica logged the topology record. */
 export interface LoggedEpoch {
   readonly epoch: number;
-  readonly stage: MoveStage | undefined;
+  /** Whether that epoch `removes` the replica. */
+  readonly isRemoval: boolean;
   readonly seq: number;
 }
 
@@ -45,14 +42,15 @@ export class TopologyHistory {
   add(replica: string, { cell, seq, atMs }: LogRow): void {
     const record = decodeRecord(cell);
     if (!record) return;
-    const { epoch, change } = record;
+    const topology = topologyOf(record);
+    const { epoch } = topology;
     const logged = this.#logged.get(replica) ?? [];
-    logged.push({ epoch, stage: change?.stage, seq });
+    logged.push({ epoch, isRemoval: removes(topology, replica), seq });
     this.#logged.set(replica, logged);
     const known = this.#eras.get(epoch);
     const ballot = ballotOf(cell);
     // Several records can be proposed for an epoch. No later ballot differs from the one that was chosen.
-    const best = known && known.ballot >= ballot ? known : { topology: topologyOf(record), ballot };
+    const best = known && known.ballot >= ballot ? known : { topology, ballot };
     this.#eras.set(epoch, { ...best, sinceMs: Math.min(atMs, known?.sinceMs ?? Infinity) });
   }
 
@@ -80,6 +78,12 @@ export class TopologyHistory {
     const era = this.#eras.get(epoch) ?? this.#eras.get(epoch + 1);
     return era && { ...era.topology, epoch, move: undefined };
   }
+}
+
+/** Reports whether the topology is the NEW stage of a change that takes the replica out of the cluster. */
+export function removes({ members, move }: Topology, replica: string): boolean {
+  const isIt = ({ id }: { readonly id: string }): boolean => id === replica;
+  return move?.stage === 'NEW' && members.some(isIt) && !move.members.some(isIt);
 }
 
 /** Returns a cluster that can only place keys. It needs no connections, which former members may lack. */
@@ -121,6 +125,30 @@ export function viewIn(
     if (error instanceof RangeError || error instanceof StoreError) return undefined;
     throw error;
   }
+}
+
+/** A row seems later than it was by the time that its statement took, which is less than this. */
+const maxReadMs = 60_000;
+
+/**
+ * Returns a function that says whether a row's replica was on the deciding side of its key when it logged the row, or
+ * in the next epoch. The new replicas of a canceled move never are.
+ */
+export function decidersIn(
+  eras: readonly Era[],
+  keyspace: Keyspace,
+): (replica: string, row: LogRow) => boolean {
+  const views = new Map<Topology, RepairKeyspace | undefined>();
+  const indexAt = (atMs: number): number => eras.findLastIndex(({ sinceMs }) => sinceMs <= atMs);
+  return (replica, { key, atMs }) =>
+    eras.slice(indexAt(atMs - maxReadMs), indexAt(atMs) + 2).some((era) => {
+      // In the last epoch, some gateways may already have been in NEW.
+      const isOpen = era === eras.at(-1) && era.topology.move?.stage === 'JOINT';
+      const side = isOpen ? era.topology : decidingSide(era.topology);
+      if (!views.has(side)) views.set(side, viewIn(side, keyspace, eras));
+      const view = views.get(side);
+      return view?.primariesOf(view.partitionOf(key)).some(({ id }) => id === replica) ?? true;
+    });
 }
 
 export interface KeyHistory {
