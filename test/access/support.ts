@@ -28,13 +28,13 @@ export const rules = [
 ];
 
 /** Runs the body on two simulated gateways, with the keyspaces `app` (which has the rules) and `members`. */
-export function withAccess(body, settings = {}, options = {}) {
+export function withAccess(body, settings = {}, options = {}, cluster = {}) {
   return simulated(async (world) => {
     await world.createKeyspace('t', 'app', { rules, ...settings });
     await world.createKeyspace('t', 'members', {});
     const [here, there] = world.gateways.map((gateway) => connect(gateway, options));
     await body({ world, here, there });
-  });
+  }, cluster);
 }
 
 function connect({ assembled, feed }, options) {

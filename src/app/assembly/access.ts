@@ -35,6 +35,10 @@ export function assembleAccess(options: {
     ...{ store, directory, signer, coordinator, timeouts, explainsDenials },
     unlimitedStore,
     openWorkspace: options.openWorkspace,
+    async isSpread(tenant, name) {
+      const keyspace = await directory.find(tenant, name);
+      return !!keyspace && cluster.placeScan(keyspace).targets.length > keyspace.replicationFactor;
+    },
     transactionRecords: assembled.intents.records,
     lookupReader: new LookupReader({ ...assembled.store, getMany }, coordinator.clock, (keyspace) =>
       sessions.quorums.hasLocalCopies(keyspace),

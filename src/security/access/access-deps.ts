@@ -14,6 +14,8 @@ export interface AccessDeps {
   /** Serves the reads that the rules themselves need. Quotas do not apply to them. */
   readonly unlimitedStore: Pick<Store, 'get' | 'getMany' | 'range' | 'find'>;
   readonly directory: Pick<Directory, 'findRecent'>;
+  /** Reports whether a keyspace is on more replicas than each of its keys. */
+  readonly isSpread: (tenant: string, keyspace: string) => Promise<boolean>;
   readonly transactionRecords: Pick<TransactionRecords, 'read'>;
   readonly lookupReader: LookupReader;
   /** Without it, the memory of lookups is not limited. */

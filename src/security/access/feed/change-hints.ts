@@ -18,8 +18,8 @@ const maxStateChars = 1_048_576;
 export type StatesOf = (key: string) => readonly LookupResult[] | undefined;
 
 /**
- * Follows the change feed of a keyspace that rules look up, to find the lookups that need rereading. Rereading all of
- * them every second would take a core for 10,000 subscribers. Hints only trigger gaps: no event is decided on them.
+ * Follows the change feed of a keyspace or a key that rules look up, to find the lookups that need rereading. Rereading
+ * all of them every second would take a core for 10,000 subscribers. Hints only trigger gaps: no event is decided on them.
  */
 export class ChangeHints {
   /** Resolves once the first attempt to follow the feed has succeeded or failed. */
@@ -58,6 +58,11 @@ export class ChangeHints {
     }
     // The changes since the last reread were not reported.
     if (nowMs >= this.#retryAtMs) void this.#follow(() => (this.#hasLostStates ||= this.isLive));
+  }
+
+  /** Returns true if the feed is live, but started after the lookup was read. */
+  startedAfter({ readMs }: Lookup): boolean {
+    return this.isLive && readMs < this.#completeSinceMs;
   }
 
   shouldReread({ key, readMs, expiresAtMs }: Lookup): boolean {

@@ -3,7 +3,6 @@ import type { ChangeEvent, ChangesArguments, Feed } from '../../../data/feed/cha
 import { evictedError } from '../../../data/feed/feed-memory.ts';
 import { eventSize } from '../../../data/feed/subscription/contract.ts';
 import { EventQueue } from '../../../data/feed/subscription/event-queue.ts';
-import type { Cancel } from '../../../base/runtime/clock.ts';
 import { rulesCacheMs } from '../../../data/metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
 import type { Caller, Entry } from '../../../data/service/store.ts';
@@ -23,7 +22,7 @@ import {
   type EntryChanged,
   type EntryLeft,
 } from './user-events.ts';
-import type { ViewWatch, Watcher } from './view-watch.ts';
+import type { ViewWatch, Watch, Watcher } from './view-watch.ts';
 import { View, type Change, type Visibility } from './view.ts';
 import { parseWatched, type Watched } from './watched.ts';
 
@@ -127,7 +126,7 @@ class UserSubscription implements Watcher {
   /** Events and view changes are handled one at a time, in order. */
   #work: Promise<void> = Promise.resolve();
   #isRefreshQueued = false;
-  #stopWatching: Cancel | undefined;
+  #watch: Watch | undefined;
 
   constructor(deps: SubscriptionDeps, { view, source, ...opened }: Opened) {
     this.#deps = deps;
@@ -154,9 +153,8 @@ class UserSubscription implements Watcher {
     if (waitMs > 0) await clock.sleep(waitMs);
     this.#adopt(this.view);
     if (!this.#hasFailed) {
-      const { stop, started } = this.#deps.views.watch(this);
-      this.#stopWatching = stop;
-      await started;
+      this.#watch = this.#deps.views.watch(this);
+      await this.#watch.follow().catch((error: unknown) => this.#fail(error));
     }
     this.#isOpen = true;
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
@@ -313,11 +311,20 @@ class UserSubscription implements Watcher {
     const isSame = view.id === old.id && (!old.isOutdated || view.showsSameKeysAs(old));
     if (!isSame) this.#gaps.repeatAfter(this.#deps.coordinator.clock.monotonicMs());
     if (!isSame || reason !== undefined) this.#pushGap(reason ?? gapReasons.changed);
+    if (!view.feeds.areAmong(old.feeds)) this.#followNewFeeds();
+  }
+
+  /** A gap does not wait for new feeds. Another follows them, because the client may read before they are live. */
+  #followNewFeeds(): void {
+    this.#watch?.follow().then(
+      () => this.#gaps.repeatAfter(this.#deps.coordinator.clock.monotonicMs()),
+      (error: unknown) => this.#fail(error),
+    );
   }
 
   /** Ends the subscription if the view has been evicted, or when it is. */
   #adopt(view: View): void {
-    view.keyspacesWithoutFeed = this.view.keyspacesWithoutFeed;
+    view.isFeedDown = this.view.isFeedDown;
     this.view = view;
     view.onEvicted = () => {
       this.#fail(evictedError());
@@ -368,7 +375,7 @@ class UserSubscription implements Watcher {
   }
 
   #close(): void {
-    this.#stopWatching?.();
+    this.#watch?.stop();
     this.view.close();
     void this.#source.events.return?.();
   }

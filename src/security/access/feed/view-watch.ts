@@ -1,18 +1,24 @@
 import { StoreError } from '../../../base/errors.ts';
 import type { Feed } from '../../../data/feed/change-event.ts';
-import { keyspacesDecidingReads } from '../../../data/rules/lookup-effects.ts';
 import type { Cancel } from '../../../base/runtime/clock.ts';
 import { repeat, type Loop } from '../../../base/runtime/loop.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import type { Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ChangeHints, type StatesOf } from './change-hints.ts';
+import { wholeFeedOf, type LookupFeed } from './lookup-feeds.ts';
 import type { View } from './view.ts';
 
 export interface Watcher {
   readonly view: View;
   /** Called after every poll. `mayHaveChanged` reports changes to a looked-up keyspace since the previous one. */
   onPolled(mayHaveChanged: (keyspace: string) => boolean): void;
+}
+
+export interface Watch {
+  readonly stop: Cancel;
+  /** Follows the feeds of the watcher's current view. Resolves once no change of a lookup can pass unnoticed. */
+  follow(): Promise<void>;
 }
 
 const pollMs = 400;
@@ -29,8 +35,7 @@ export class ViewWatch {
     this.#feed = feed;
   }
 
-  /** `started` resolves once no change of a lookup can pass unnoticed. */
-  watch(watcher: Watcher): { readonly stop: Cancel; readonly started: Promise<void> } {
+  watch(watcher: Watcher): Watch {
     const { tenant, name } = watcher.view.request.keyspace;
     const id = `${tenant}/${name}`;
     const poll = this.#polls.get(id) ?? new KeyspacePoll(this.#deps, this.#feed, { tenant, name });
@@ -40,7 +45,8 @@ export class ViewWatch {
       poll.stop();
       this.#polls.delete(id);
     };
-    return { stop, started: poll.add(watcher) };
+    poll.watchers.add(watcher);
+    return { stop, follow: () => poll.follow(watcher) };
   }
 }
 
@@ -49,6 +55,7 @@ class KeyspacePoll {
   readonly #deps: AccessDeps;
   readonly #feed: Feed;
   readonly #keyspace: { readonly tenant: string; readonly name: string };
+  /** By the ID of their feed. */
   readonly #hints = new Map<string, ChangeHints>();
   readonly #loop: Loop;
   #lastPollMs: number;
@@ -62,11 +69,20 @@ class KeyspacePoll {
     this.#loop = repeat({ clock, log, name: 'access', everyMs: pollMs }, () => this.#poll());
   }
 
-  async add(watcher: Watcher): Promise<void> {
-    this.watchers.add(watcher);
-    const keyspaces = [...keyspacesDecidingReads(watcher.view.request.rules)];
-    await Promise.all(keyspaces.map((keyspace) => this.#hintsOf(keyspace).started));
-    watcher.view.keyspacesWithoutFeed = this.#keyspacesWithoutFeed();
+  async follow(watcher: Watcher): Promise<void> {
+    const { view } = watcher;
+    const { feeds, request } = view;
+    if (!this.watchers.has(watcher)) return;
+    view.isFeedDown = this.#isFeedDown;
+    await Promise.all(feeds.byId.values().map((feed) => this.#hintsOf(feed).started));
+    // No feed reports a state from before its start, which the client could still read.
+    const earlier = [...request.lookups.values()].filter((lookup) =>
+      this.#hints.get(feeds.of(lookup).id)?.startedAfter(lookup),
+    );
+    if (earlier.length === 0) return;
+    const { tenant } = this.#keyspace;
+    const reads = await this.#deps.lookupReader.read(tenant, earlier).catch(ignoreUnavailable);
+    view.compare(request.keyspace, byId(reads ?? []));
   }
 
   stop(): void {
@@ -77,7 +93,7 @@ class KeyspacePoll {
   async #poll(): Promise<void> {
     const { directory, lookupReader, coordinator } = this.#deps;
     const { tenant, name } = this.#keyspace;
-    const states = new Map([...this.#hints].map(([other, hints]) => [other, hints.takeStates()]));
+    const states = new Map([...this.#hints].map(([id, hints]) => [id, hints.takeStates()]));
     // A failed read changes no view. Events are not delivered on old lookups in any case.
     const [keyspace, reads = []] = await Promise.all([
       Promise.resolve(directory.findRecent(tenant, name)).catch(ignoreUnavailable),
@@ -86,37 +102,53 @@ class KeyspacePoll {
     const sinceMs = this.#lastPollMs;
     this.#lastPollMs = coordinator.clock.monotonicMs();
     const latest = byId(reads);
-    const mayHaveChanged = (other: string) => this.#hintsOf(other).mayHaveChangedSince(sinceMs);
-    const withoutFeed = this.#keyspacesWithoutFeed();
+    const mayHaveChanged = (other: string) =>
+      this.#hintsOf(wholeFeedOf(other)).mayHaveChangedSince(sinceMs);
     for (const watcher of this.watchers) {
-      watcher.view.keyspacesWithoutFeed = withoutFeed;
-      watcher.view.compareStates((lookup) => (states.get(lookup.keyspace) ?? noStates)(lookup.key));
+      const { view } = watcher;
+      view.compareStates((lookup) =>
+        (states.get(view.feeds.of(lookup).id) ?? noStates)(lookup.key),
+      );
       // The feed itself reports a dropped keyspace.
-      if (keyspace) watcher.view.compare(keyspace, latest);
+      if (keyspace) view.compare(keyspace, latest);
       watcher.onPolled(mayHaveChanged);
     }
+    this.#closeUnusedFeeds();
     if (this.watchers.size > 0) for (const hints of this.#hints.values()) hints.maintain();
   }
 
-  #keyspacesWithoutFeed(): readonly string[] {
-    return [...this.#hints].flatMap(([keyspace, { isLive }]) => (isLive ? [] : keyspace));
+  readonly #isFeedDown = ({ id }: LookupFeed): boolean => this.#hints.get(id)?.isLive === false;
+
+  #closeUnusedFeeds(): void {
+    const unused = new Map(this.#hints);
+    for (const { view } of this.watchers) {
+      if (unused.size === 0) return;
+      const { feeds, request } = view;
+      for (const id of feeds.byId.keys()) unused.delete(id);
+      for (const lookup of request.lookups.values()) unused.delete(feeds.of(lookup).id);
+    }
+    for (const [id, hints] of unused) {
+      hints.close();
+      this.#hints.delete(id);
+    }
   }
 
   #dueLookups(): readonly Lookup[] {
     const due: Lookup[] = [];
     for (const { view } of this.watchers)
       for (const lookup of view.request.lookups.values())
-        if (this.#hintsOf(lookup.keyspace).shouldReread(lookup)) due.push(lookup);
+        if (this.#hintsOf(view.feeds.of(lookup)).shouldReread(lookup)) due.push(lookup);
     return due;
   }
 
-  #hintsOf(keyspace: string): ChangeHints {
-    let hints = this.#hints.get(keyspace);
+  #hintsOf({ id, keyspace, key }: LookupFeed): ChangeHints {
+    let hints = this.#hints.get(id);
     if (hints) return hints;
+    const { tenant } = this.#keyspace;
     const subscribe = () =>
-      this.#feed.subscribe({ tenant: this.#keyspace.tenant }, { keyspace, reportsSkipped: true });
+      this.#feed.subscribe({ tenant }, { keyspace, key, reportsSkipped: true });
     hints = new ChangeHints(this.#deps.coordinator.clock, subscribe);
-    this.#hints.set(keyspace, hints);
+    this.#hints.set(id, hints);
     return hints;
   }
 }

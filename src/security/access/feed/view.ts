@@ -15,6 +15,7 @@ import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
 import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
 import { randomScale } from '../store/index-scan-limit.ts';
 import type { UserRequest } from '../user-request.ts';
+import { LookupFeeds, type LookupFeed } from './lookup-feeds.ts';
 import { ScheduledKeys } from './scheduled-keys.ts';
 import type { Watched } from './watched.ts';
 
@@ -49,8 +50,10 @@ export class View {
   readonly id: string;
   /** Called if the gateway needs the memory of the view's lookups. The view is then unusable. */
   onEvicted: (() => void) | undefined;
-  /** The looked-up keyspaces in which a reread is the only way to notice a change. */
-  keyspacesWithoutFeed: readonly string[] = [];
+  /** Final once the view is seeded. */
+  feeds: LookupFeeds;
+  /** Reports whether a feed is unavailable, so that a reread is the only way to notice a change. */
+  isFeedDown: (feed: LookupFeed) => boolean = () => false;
   readonly #watched: Watched;
   readonly #candidates: readonly Candidate[];
   readonly #visible = new VisibleKeys();
@@ -95,6 +98,7 @@ export class View {
         ? allowsEveryKey(candidates)
         : candidates.every(({ isDecided }) => isDecided);
     this.id = idOf(candidates);
+    this.feeds = new LookupFeeds(request);
     this.#version = request.keyspace.version ?? 0;
     this.#watched = watched;
     this.#candidates = candidates;
@@ -137,13 +141,15 @@ export class View {
   get untrackedKeyspaces(): readonly string[] {
     if (this.#visible.isComplete) return [];
     const undecided = this.#candidates.filter(({ isDecided }) => !isDecided);
-    return undecided.flatMap(({ rule }) => rule.condition?.lookups ?? []);
+    const keyspaces = undecided.flatMap(({ rule }) => rule.condition?.lookups ?? []);
+    return keyspaces.filter((keyspace) => !this.feeds.narrowed.includes(keyspace));
   }
 
   /** Learns which keys are visible, and which lookups that depends on. Call it once the feed is live. */
   async seed(): Promise<void> {
     const needsRows = ({ isDecided, rule: { condition } }: Candidate): boolean =>
       !isDecided && (condition?.variables.has('value') === true || !!condition?.lookups.length);
+    if (this.#looksUp && !this.#readsTime) await this.#narrowFeeds();
     if (this.isDecided) return;
     try {
       await this.#scan(this.#candidates.filter(needsRows));
@@ -237,7 +243,7 @@ export class View {
   #statesSince(known: Lookup, reads: ReadonlyMap<string, Lookup>): LookupResult[] | undefined {
     const latest = reads.get(lookupId(known));
     if (!latest || latest.readMs < known.readMs || latest.writeIds === known.writeIds) return [];
-    return this.keyspacesWithoutFeed.includes(known.keyspace) ? undefined : [latest.result];
+    return this.isFeedDown(this.feeds.of(known)) ? undefined : [latest.result];
   }
 
   /**
@@ -293,6 +299,27 @@ export class View {
     return this.#settle(() => this.request.decide({ operation: 'READ', key }));
   }
 
+  /** If a read fails, the view follows whole keyspaces. */
+  async #narrowFeeds(): Promise<void> {
+    const decidesAll = async () => this.isDecided || this.#allowsMatches();
+    try {
+      this.feeds = await LookupFeeds.narrowest(this.request, decidesAll);
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+    }
+  }
+
+  /** Keeps the lookups only if the result is true. A stranger would otherwise get a gap when such a key is created. */
+  async #allowsMatches(): Promise<boolean> {
+    const allows = (request: UserRequest) => this.#watched.allowsMatches?.(request) === true;
+    const trial = this.request.fork();
+    const isLikely = await trial.settle(
+      () => allows(trial),
+      (isAllowed) => !isAllowed,
+    );
+    return isLikely && this.#settle(() => allows(this.request));
+  }
+
   async #scan(candidates: readonly Candidate[]): Promise<void> {
     const { request } = this;
     const isIndex = this.#watched.kind === 'index';
@@ -321,6 +348,7 @@ export class View {
   /** Keeps only the lookups that the plan itself needs. */
   async #dropLookups(): Promise<void> {
     this.request.lookups.clear();
+    this.feeds = new LookupFeeds(this.request);
     this.#charge();
     this.#visible.forget();
     if (!(await this.#settle(() => this.#hasSamePlan()))) this.#isOutdated = true;

@@ -3,8 +3,10 @@ import { parseConditions, parseSelector } from '../../../data/feed/selector.ts';
 import { keyAfter, type KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
 import type { Entry } from '../../../data/service/store.ts';
+import { QueryFields } from '../query-fields.ts';
 import { rangesOf, type Candidate } from '../scan-plan.ts';
 import { scanIndex, scanRanges } from '../scan-ranges.ts';
+import { hasSiblings } from '../store/read-index.ts';
 import type { UserRequest } from '../user-request.ts';
 
 type Rows = AsyncIterable<{ readonly entries: readonly Entry[]; readonly isLast: boolean }>;
@@ -18,6 +20,8 @@ export interface Watched {
   readonly bounds: readonly KeyBounds[];
   /** Reads at least the selected rows that the candidates may allow. They are in key order, except in an index. */
   readRows(request: UserRequest, candidates: readonly Candidate[]): Rows;
+  /** Returns true if the fields that a query fixes make all its matches visible. Call it inside `settle`. */
+  allowsMatches?(request: UserRequest): boolean;
 }
 
 const firstBatchSize = 250;
@@ -34,6 +38,8 @@ export function parseWatched(keyspace: Keyspace, args: ChangesArguments): Watche
       kind: 'index',
       keys: [],
       bounds: [{}],
+      allowsMatches: (request) =>
+        !hasSiblings(request) && new QueryFields(request, query).decide() === 'ALLOW',
       readRows: (request) =>
         scanIndex(query, {
           firstBatchSize,

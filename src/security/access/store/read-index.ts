@@ -146,7 +146,7 @@ function decideRest(
 }
 
 /** A key in conflict matches if one sibling does, and is visible only if all are. */
-function hasSiblings({ keyspace }: UserRequest): boolean {
+export function hasSiblings({ keyspace }: UserRequest): boolean {
   const { merges, isLww } = policies[keyspace.conflicts];
   return !merges && !isLww;
 }

@@ -1,0 +1,61 @@
+import { keyspacesDecidingReads } from '../../../data/rules/lookup-effects.ts';
+import type { KeyRef } from '../../../data/service/store.ts';
+import { lookupId } from '../lookups/lookup-reader.ts';
+import type { UserRequest } from '../user-request.ts';
+
+/** A subscription that reports changes of lookups. The views of a keyspace share those with the same ID. */
+export interface LookupFeed {
+  readonly id: string;
+  readonly keyspace: string;
+  /** Undefined follows the whole keyspace. */
+  readonly key?: string;
+}
+
+/** Each key needs a subscription, so a view with more lookups than this follows whole keyspaces. */
+const maxKeys = 10;
+
+export function wholeFeedOf(keyspace: string): LookupFeed {
+  return { id: keyspace, keyspace };
+}
+
+/** The feeds that report every change of one view's access. */
+export class LookupFeeds {
+  /** The keyspaces in which only the keys of `byId` can affect the view. */
+  readonly narrowed: readonly string[];
+  readonly byId = new Map<string, LookupFeed>();
+
+  constructor({ rules, lookups }: UserRequest, narrowed: readonly string[] = []) {
+    this.narrowed = narrowed;
+    for (const keyspace of keyspacesDecidingReads(rules))
+      if (!narrowed.includes(keyspace)) this.byId.set(keyspace, wholeFeedOf(keyspace));
+    for (const { keyspace, key } of lookups.values()) {
+      const id = lookupId({ keyspace, key });
+      if (narrowed.includes(keyspace)) this.byId.set(id, { id, keyspace, key });
+    }
+  }
+
+  /**
+   * Follows single keys in the keyspaces where that needs fewer replicas. `decidesAll` must return true only if the
+   * request's lookups then decide every row, because a later row could otherwise depend on a key that has no feed.
+   */
+  static async narrowest(
+    request: UserRequest,
+    decidesAll: () => boolean | Promise<boolean>,
+  ): Promise<LookupFeeds> {
+    const { deps, caller, rules, lookups } = request;
+    const spread: string[] = [];
+    for (const keyspace of keyspacesDecidingReads(rules))
+      if (await deps.isSpread(caller.tenant, keyspace)) spread.push(keyspace);
+    const isNarrow = spread.length > 0 && (await decidesAll()) && lookups.size <= maxKeys;
+    return new LookupFeeds(request, isNarrow ? spread : []);
+  }
+
+  of(lookup: KeyRef): LookupFeed {
+    const ofKey = this.narrowed.length > 0 ? this.byId.get(lookupId(lookup)) : undefined;
+    return ofKey ?? this.byId.get(lookup.keyspace) ?? wholeFeedOf(lookup.keyspace);
+  }
+
+  areAmong({ byId }: LookupFeeds): boolean {
+    return this.byId.keys().every((id) => byId.has(id));
+  }
+}
