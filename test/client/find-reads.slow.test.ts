@@ -1,6 +1,6 @@
 import { ApolloProvider } from '@apollo/client/react';
 import { prerenderStatic } from '@apollo/client/react/ssr';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { find, signIn, signOut } from '../../packages/client/src/quorate-link.ts';
@@ -40,6 +40,29 @@ test.each([
     lists.push(keysOf(page.now.list));
   }
   expect([lists, page.now.list.error]).toEqual([expected, undefined]);
+});
+
+test('keyPrefix limits reads, events and own writes, and is sent only if it is used', async () => {
+  const send = jest.spyOn(world.network.WebSocket.prototype, 'send');
+  const sent = () => [
+    ...world.requestsNamed('QuorateFind'),
+    ...send.mock.calls.map(([text]) => JSON.parse(text).payload).filter((one) => one?.query),
+  ];
+  const namesOf = (requests) => [...new Set(requests.map(({ operationName }) => operationName))];
+  const all = await world.openList({ keyPrefix: null });
+  expect(namesOf(sent())).toEqual(['QuorateFind', 'QuorateFindFeed']);
+  expect(JSON.stringify(sent())).not.toContain('keyPrefix');
+  const page = await world.openList({ keyPrefix: 'b', withReceipt: true }, 'y');
+  for (const key of ['b2', 'x']) await world.put('merge', key, task(70));
+  await finish(page.now.y.set(task(80)));
+  await pass();
+  expect([keysOf(all.now.list), listsSince(page, 0).at(-1)]).toEqual(['abcdefb2xy', 'bb2']);
+  expect(listsSince(page, 0).join('')).toMatch(/^[b2]*$/);
+  const prefixed = sent().filter(({ query }) => query.includes('keyPrefix: $keyPrefix'));
+  expect(namesOf(prefixed)).toEqual(['QuorateFind', 'QuorateFindFeed']);
+  for (const { variables } of prefixed) expect(variables.keyPrefix).toBe('b');
+  const found = await finish(find(world.client, 'merge', { ...openTasks, keyPrefix: 'b' }));
+  expect(keysOf(found)).toBe('bb2');
 });
 
 test('a row beyond the loaded ones waits for its page, and the list refills when rows leave', async () => {

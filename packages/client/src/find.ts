@@ -1,6 +1,6 @@
 import type { ApolloClient } from '@apollo/client';
 import type { RangeEntry, ReadReceipt, Version } from './keys/documents.ts';
-import { findQuery } from './keys/find-documents.ts';
+import { findQuery, withKeyPrefix } from './keys/find-documents.ts';
 import { serializeFindArgs, type FindArgs, type FindOptions } from './keys/find-options.ts';
 import { nextCursor, pageVariables } from './keys/paging.ts';
 import { documentFor } from './keys/receipt.ts';
@@ -39,7 +39,7 @@ export async function find<Value = unknown>(
   let cursor = options.cursor ?? undefined;
   for (;;) {
     const { data } = await client.query({
-      query: documentFor(findQuery, args),
+      query: documentFor(withKeyPrefix(findQuery, args.selection), args),
       variables: { ...args.selection, ...pageVariables(args, cursor), withIndexes: false },
       fetchPolicy: 'no-cache',
       errorPolicy: 'none',

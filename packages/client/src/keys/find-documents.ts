@@ -8,12 +8,14 @@ import {
   type PageVariables,
   type RangePage,
 } from './documents.ts';
+import { createExtender } from './extended-document.ts';
 import type { Conditions } from '../sync/index-order.ts';
 
 /** The entries that an index query covers. */
 export interface IndexSelection extends Conditions {
   readonly keyspace: string;
   readonly index: string;
+  readonly keyPrefix?: string;
 }
 
 export interface FindResponse {
@@ -153,3 +155,17 @@ export const findSubscription: TypedDocumentNode<
   }
   ${entryFields}
 `;
+
+const addKeyPrefix = createExtender(gql`
+  query ($keyPrefix: String) {
+    read(keyPrefix: $keyPrefix)
+  }
+`);
+
+/** Adds `keyPrefix` to `findQuery` or `findSubscription` only if it is used, because older gateways reject it. */
+export function withKeyPrefix<Data, Variables>(
+  document: TypedDocumentNode<Data, Variables>,
+  { keyPrefix }: IndexSelection,
+): TypedDocumentNode<Data, Variables> {
+  return keyPrefix === undefined ? document : addKeyPrefix(document);
+}

@@ -32,6 +32,12 @@ export interface FindOptions extends StalenessOptions {
    */
   readonly prefix?: string;
   /**
+   * Lists only keys with this prefix. In a RANGE keyspace, only their replicas are asked.
+   *
+   * @default Any key.
+   */
+  readonly keyPrefix?: string;
+  /**
    * Whether to list entries in descending order.
    *
    * @default false
@@ -59,9 +65,10 @@ export interface FindArgs extends Paging {
 
 /** Returns the options as JSON text that is the same for equal options. It parses to `FindArgs`. */
 export function serializeFindArgs(keyspace: string, options: FindOptions): string {
-  const { index, equal, from, to, prefix, reverse = false, first = 100, consistency } = options;
+  const { index, equal, from, to, prefix, keyPrefix } = options;
+  const { reverse = false, first = 100, consistency } = options;
   // JavaScript callers also pass null for a missing option.
-  const conditions = Object.entries({ equal, from, to, prefix }).filter(
+  const conditions = Object.entries({ equal, from, to, prefix, keyPrefix }).filter(
     ([, value]) => value !== undefined && value !== null,
   );
   const problem = findProblem(options);

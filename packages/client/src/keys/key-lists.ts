@@ -85,6 +85,7 @@ export function learnIndex(
   const match = createMatcher(fields, conditions, own);
   list.extras = { ...list.extras, index: fingerprint };
   list.relocate(({ key, current: { siblings } }) => {
+    if (!key.startsWith(conditions.keyPrefix ?? '')) return undefined;
     // In a MERGE keyspace, the first version is the merged document. A version without a value is a deletion.
     const values = (merges ? siblings.slice(0, 1) : siblings).map(({ value }) => value);
     return match(

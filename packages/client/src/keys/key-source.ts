@@ -28,6 +28,7 @@ import {
   findSubscription,
   indexCasesQuery,
   indexOptionsQuery,
+  withKeyPrefix,
   type IndexOptions,
   type IndexSelection,
 } from './find-documents.ts';
@@ -150,8 +151,9 @@ export class KeySource implements Source<EntryNode> {
   subscribe({ collection: keyspace, selection }: Target<EntryNode>): Observable<FeedEvent> {
     const keys = this.#keys;
     const { variables, isIndex } = selection as KeySelection;
+    const selected = variables as IndexSelection;
     const results = isIndex
-      ? this.#transport.observe(findSubscription, variables as IndexSelection)
+      ? this.#transport.observe(withKeyPrefix(findSubscription, selected), selected)
       : this.#transport.observe(feedSubscription, variables as { keyspace: string });
     return new Observable((observer) => {
       let isLive = false;
@@ -192,7 +194,10 @@ export class KeySource implements Source<EntryNode> {
       return (await this.#transport.request(query, variables as { keyspace: string })).range;
     }
     const args = { ...(variables as IndexSelection), withIndexes: cursor === undefined };
-    const finding = this.#transport.request(documentFor(findQuery, paging), args);
+    const finding = this.#transport.request(
+      documentFor(withKeyPrefix(findQuery, args), paging),
+      args,
+    );
     // Only a model's indexes have options, and a model's name starts with a capital letter.
     const [response, options] =
       args.withIndexes && /^[A-Z]/.test(args.keyspace)

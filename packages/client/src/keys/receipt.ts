@@ -1,6 +1,6 @@
 /** Adds the staleness bound and the receipt to a read. Other reads keep documents that older gateways accept. */
 import { gql, type TypedDocumentNode } from '@apollo/client';
-import { visit, type FieldNode, type OperationDefinitionNode } from 'graphql';
+import { createExtender } from './extended-document.ts';
 
 export interface StalenessOptions {
   /**
@@ -29,7 +29,7 @@ export function stalenessOf(options: StalenessOptions): StalenessOptions {
   };
 }
 
-const additions = gql`
+const addReceipt = createExtender(gql`
   query ($maxStalenessMs: Int) {
     read(maxStalenessMs: $maxStalenessMs) {
       receipt {
@@ -40,35 +40,14 @@ const additions = gql`
       }
     }
   }
-`.definitions[0] as OperationDefinitionNode;
-
-const extended = new WeakMap<object, unknown>();
+`);
 
 /** Returns the document of a `get`, `range` or `find` for these options. */
 export function documentFor<Data, Variables>(
   document: TypedDocumentNode<Data, Variables>,
   { maxStalenessMs, withReceipt }: StalenessOptions,
 ): TypedDocumentNode<Data, Variables> {
-  if (maxStalenessMs === undefined && !withReceipt) return document;
-  if (!extended.has(document))
-    extended.set(document, visit(document, { OperationDefinition: extendOperation }));
-  return extended.get(document) as TypedDocumentNode<Data, Variables>;
-}
-
-function extendOperation(operation: OperationDefinitionNode): OperationDefinitionNode {
-  const [field, ...others] = operation.selectionSet.selections as [FieldNode, ...FieldNode[]];
-  const [added] = additions.selectionSet.selections as [FieldNode];
-  const selections = [field, added].flatMap(({ selectionSet }) => selectionSet?.selections ?? []);
-  const read = {
-    ...field,
-    arguments: [field, added].flatMap((node) => node.arguments ?? []),
-    selectionSet: { ...operation.selectionSet, selections },
-  };
-  return {
-    ...operation,
-    variableDefinitions: [operation, additions].flatMap((node) => node.variableDefinitions ?? []),
-    selectionSet: { ...operation.selectionSet, selections: [read, ...others] },
-  };
+  return maxStalenessMs === undefined && !withReceipt ? document : addReceipt(document);
 }
 
 /** Returns the variable that `documentFor` adds. */

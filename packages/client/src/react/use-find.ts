@@ -1,5 +1,5 @@
 import { useMemo } from 'react';
-import { findQuery } from '../keys/find-documents.ts';
+import { findQuery, withKeyPrefix } from '../keys/find-documents.ts';
 import { serializeFindArgs, type FindArgs, type FindOptions } from '../keys/find-options.ts';
 import { documentFor } from '../keys/receipt.ts';
 import { useList, type LiveRange } from './use-list.ts';
@@ -19,7 +19,7 @@ export function useFind<Value = unknown>(keyspace: string, options: FindOptions)
   const query = useMemo(() => store.find(args), [store, args]);
   const isValid = args.problem === undefined;
   const prefetched = usePrefetched(
-    documentFor(findQuery, args),
+    documentFor(withKeyPrefix(findQuery, args.selection), args),
     isValid && { ...query.variables, withIndexes: true },
   );
   if (prefetched) query.seed(prefetched.find, prefetched);
