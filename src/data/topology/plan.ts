@@ -153,7 +153,7 @@ function checkNames(request: TopologyRequest, { record, candidates }: ClusterSta
       .filter((id) => !isMember(id) && !isKnown(id))
       .map(
         (id) =>
-          `Unknown replica "${id}". Add it under "replicas" in the configuration of every gateway first`,
+          `Unknown replica "${id}". Add it under "replicas" in the configuration of every gateway first. A gateway rereads its configuration file within a few seconds`,
       ),
     ...leaving
       .filter((id) => !isMember(id))
