@@ -12,6 +12,7 @@ async function gatewayOver(members, { change, rejection } = {}) {
   const state = { members, change, actions: [] };
   const view = (wanted, more) => ({
     ...{ plan: 'p', epoch: 2, stage: 'COPYING', isPaused: false, isCancelled: false },
+    isQueued: false,
     ...{
       members: wanted,
       joining: [],

@@ -31,6 +31,7 @@ test('shows a topology change that is in progress or paused', () => {
   expect(format(replicas)).not.toContain('change');
   expect(format(replicas, { plan: '7c1e', paused: false })).toContain('change 7c1e is in progress');
   expect(format(replicas, { plan: '7c1e', paused: true })).toContain('change 7c1e is PAUSED');
+  expect(format(replicas, { plan: 'queued', queued: true })).toContain('change is queued');
 });
 
 test("shows the gateway's verdict and the next failure", () => {

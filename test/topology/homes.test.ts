@@ -174,9 +174,29 @@ describe('a push that names another partitioner', () => {
     await bench.run(administration.pause(true));
     await push(`${model('Note', 'partitioner: RANGE')} ${model('Tag', 'partitioner: RANGE')}`);
     await push(`${model('Note', 'partitioner: RANGE')} ${model('Tag', hashed)}`);
-    await bench.run(administration.pause(false));
+    expect((await bench.run(administration.pause(false))).notes).toEqual([
+      'A change of partitioner is queued for 2 models',
+    ]);
     await settle();
     expect([holders().length, holders('Tag').length]).toEqual([3, 5]);
+  });
+
+  test('is reported while it is queued, and can be dropped', async () => {
+    const { bench, push, topology } = await cluster(6);
+    const { administration } = topology;
+    await push(model('Note'));
+    bench.replica('replica-6').all('down');
+    await bench.clock.advance(5_000);
+    await push(model('Note', hashed));
+    await bench.clock.advance(2_000);
+    expect(await bench.run(administration.change())).toMatchObject({
+      isQueued: true,
+      waitsFor: expect.stringContaining('replica-6'),
+    });
+    await expect(bench.run(administration.pause(true))).rejects.toThrow('is queued');
+    expect(await bench.run(administration.cancel())).toMatchObject({ isCancelled: true });
+    expect(await bench.run(administration.change())).toBeUndefined();
+    expect((await push(model('Note', hashed), { dryRun: true })).changes).toHaveLength(1);
   });
 
   test('can be canceled, and the next push asks for it again', async () => {

@@ -539,7 +539,7 @@ export type ClusterQuery = { readonly cluster: { readonly epoch: number, readonl
 export type MoveInProgressQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type MoveInProgressQuery = { readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type MoveInProgressQuery = { readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type StorageQueryVariables = Exact<{
   search?: string | null | undefined;
@@ -559,22 +559,22 @@ export type RangesQuery = { readonly cluster: { readonly ranges: ReadonlyArray<{
 
 export type RangeFragment = { readonly tenant: string, readonly keyspace: string, readonly from: string, readonly replicas: ReadonlyArray<string>, readonly movingTo: ReadonlyArray<string>, readonly pinned: boolean, readonly bytes: number | null, readonly requestsPerSecond: number | null };
 
-export type MoveFragment = { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> };
+export type MoveFragment = { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> };
 
 export type PauseMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 
-export type PauseMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type PauseMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type ResumeMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 
-export type ResumeMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type ResumeMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type CancelMoveMutationVariables = Exact<{ [key: string]: never; }>;
 
 
-export type CancelMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type CancelMoveMutation = { readonly move: { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type LeadersQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -1076,7 +1076,7 @@ export type ProviderFragment = { readonly issuer: string, readonly audience: str
 export type TopologyStateQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type TopologyStateQuery = { readonly cluster: { readonly epoch: number, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly reason: string | null, readonly isMember: boolean, readonly ownedPartitions: number }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
+export type TopologyStateQuery = { readonly cluster: { readonly epoch: number, readonly replicas: ReadonlyArray<{ readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly reason: string | null, readonly isMember: boolean, readonly ownedPartitions: number }> }, readonly topologyChange: { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } | null };
 
 export type TopologyReplicaFragment = { readonly id: string, readonly region: string | null, readonly zone: string | null, readonly state: ReplicaState, readonly reason: string | null, readonly isMember: boolean, readonly ownedPartitions: number };
 
@@ -1097,7 +1097,7 @@ export type CommitPlanMutationVariables = Exact<{
 }>;
 
 
-export type CommitPlanMutation = { readonly commitTopology: { readonly epoch: number, readonly stage: TopologyStage, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } };
+export type CommitPlanMutation = { readonly commitTopology: { readonly epoch: number, readonly stage: TopologyStage, readonly queued: boolean, readonly paused: boolean, readonly cancelled: boolean, readonly joining: ReadonlyArray<string>, readonly leaving: ReadonlyArray<string>, readonly lost: ReadonlyArray<string>, readonly partitionsMoving: number, readonly done: number | null, readonly keysCopied: number | null, readonly bytesCopied: number | null, readonly minutesLeft: number | null, readonly waitsFor: string | null, readonly notes: ReadonlyArray<string> } };
 
 export type TopologyKeyspacesQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -1202,6 +1202,7 @@ export const MoveFragmentDoc = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining
@@ -1542,6 +1543,7 @@ export const MoveInProgressDocument = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining
@@ -1608,6 +1610,7 @@ export const PauseMoveDocument = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining
@@ -1630,6 +1633,7 @@ export const ResumeMoveDocument = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining
@@ -1652,6 +1656,7 @@ export const CancelMoveDocument = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining
@@ -2927,6 +2932,7 @@ export const TopologyStateDocument = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining
@@ -2992,6 +2998,7 @@ export const CommitPlanDocument = new TypedDocumentString(`
     fragment Move on TopologyChange {
   epoch
   stage
+  queued
   paused
   cancelled
   joining

@@ -29,7 +29,7 @@ export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
       onChanged();
     },
   );
-  const { stage, paused, cancelled, done, waitsFor, notes } = move;
+  const { stage, queued, paused, cancelled, done, waitsFor, notes } = move;
   return (
     <section class="move" aria-labelledby="move-title">
       <h2 id="move-title">{formatTitle(move)}</h2>
@@ -44,6 +44,7 @@ export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
       <p class="actions">
         <button
           type="button"
+          disabled={queued}
           onClick={() => void control.run(paused ? 'resume the move' : 'pause the move')}
         >
           {paused ? 'Resume' : 'Pause'}
@@ -64,6 +65,7 @@ export function TopologyChange({ move, onChanged }: TopologyChangeProps) {
 
 function formatProgress(move: MoveFragment): string {
   const { stage, cancelled, done, keysCopied, bytesCopied, minutesLeft } = move;
+  if (move.queued) return 'Waiting to start';
   if (cancelled) return 'Rolling back: removing the new copies';
   return [
     stage === 'COPYING' ? 'Step 1 of 2: copying data' : 'Step 2 of 2: removing old copies',
@@ -81,7 +83,9 @@ function formatTitle({
   partitionsMoving,
   cancelled,
   paused,
+  queued,
 }: MoveFragment): string {
+  if (queued) return 'A change is queued';
   const changes = [
     joining.length > 0 &&
       `${listFormat.format(joining)} ${joining.length === 1 ? 'is' : 'are'} joining`,

@@ -23,7 +23,8 @@ export function TopologyPage({ caller }: PageProps) {
   };
   const replicas = data?.cluster.replicas ?? [];
   const members = replicas.filter(({ isMember }) => isMember);
-  const common = { isMoving: Boolean(data?.topologyChange), onStarted };
+  // A queued change may wait for the very replica that must be replaced.
+  const common = { isMoving: data?.topologyChange?.queued === false, onStarted };
   return (
     <div class="topology" aria-busy={!data && !error}>
       <div class="headline" ref={status} tabIndex={-1}>

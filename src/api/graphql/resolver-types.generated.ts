@@ -1524,6 +1524,7 @@ export type TopologyChange = {
   readonly partitionsMoving: Scalars['Int']['output'];
   readonly paused: Scalars['Boolean']['output'];
   readonly plan: Scalars['ID']['output'];
+  readonly queued: Scalars['Boolean']['output'];
   readonly reportedAt?: Maybe<Scalars['DateTime']['output']>;
   readonly stage: TopologyStage;
   /** @deprecated Use `reportedAt`. */
@@ -2808,6 +2809,7 @@ export type TopologyChangeResolvers<ContextType = RequestContext, ParentType ext
   partitionsMoving?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   paused?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   plan?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
+  queued?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   reportedAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;
   stage?: Resolver<ResolversTypes['TopologyStage'], ParentType, ContextType>;
   toldAt?: Resolver<Maybe<ResolversTypes['DateTime']>, ParentType, ContextType>;

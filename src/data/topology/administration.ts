@@ -10,7 +10,7 @@ import type { GuardedReplica } from '../../replication/replica/guard/guarded-rep
 import type { Clock } from '../../base/runtime/clock.ts';
 import { deadlineIn } from '../../base/runtime/deadline.ts';
 import { plural } from '../../base/runtime/plural.ts';
-import { changeView, type ChangeView } from './change-view.ts';
+import { changeView, queuedView, type ChangeView } from './change-view.ts';
 import { changeCopies, targetCopiesOf, type CopiesRequest } from './copy-changes.ts';
 import type { GatewayRegistry } from './gateway-registry.ts';
 import { estimateKeyspaceSizes, countLeftoverKeys } from './keyspace-sizes.ts';
@@ -34,7 +34,11 @@ import {
   type TopologyRecord,
 } from './record.ts';
 import type { TopologyManager } from './topology-manager.ts';
-import type { RangeAdministration, RangeAdmin } from './range-administration.ts';
+import {
+  isUnavailable,
+  type RangeAdministration,
+  type RangeAdmin,
+} from './range-administration.ts';
 import { progressKey, type PlanRecord, type ProgressRecord } from './change-records.ts';
 
 export interface AdministrationDeps {
@@ -203,22 +207,34 @@ export class TopologyAdministration {
       .catch(() => undefined);
   }
 
+  /** Returns the change in progress, or else the queued one. Undefined only if the topology is at rest. */
   async change(): Promise<ChangeView | undefined> {
     const record = await this.#record();
-    return record.change && this.#view(record);
+    return record.change ? this.#view(record) : this.#queuedView(record);
   }
 
-  /** Pauses or resumes the change in progress. Returns undefined if there is none. */
+  /** Pauses or resumes the change in progress. Returns undefined if there is none. Throws CONTENDED for a queued one. */
   async pause(isPaused: boolean): Promise<ChangeView | undefined> {
     const record = await this.#deps.manager.change((latest) => setPaused(latest, isPaused));
-    return record.change && this.#view(record);
+    if (record.change) return this.#view(record);
+    if (!isPaused || !record.queued) return this.#queuedView(record);
+    throw new StoreError(
+      'CONTENDED',
+      'The topology change is queued, and cannot be paused before it starts. Try again once it has started, or cancel it.',
+    );
   }
 
-  /** Cancels the change in progress, if any. Throws BAD_USER_INPUT once all data has moved. */
+  /** Cancels the change in progress, or else the queued one. Throws BAD_USER_INPUT once all data has moved. */
   async cancel(): Promise<ChangeView | undefined> {
-    const record = await this.#deps.manager.change(cancelChange);
+    let dropped: ChangeView | undefined;
+    const record = await this.#deps.manager.change((latest) => {
+      if (latest.change || !latest.queued) return cancelChange(latest);
+      dropped = queuedView(latest, []);
+      return { ...latest, queued: undefined };
+    });
     const { change } = record;
-    if (!change || change.isCancelled) return change && this.#view(record);
+    if (!change) return dropped && { ...dropped, isCancelled: true, notes: [] };
+    if (change.isCancelled) return this.#view(record);
     throw new StoreError(
       'BAD_USER_INPUT',
       'It is too late to cancel: all data has moved and the old copies are being deleted. To undo the change, wait for it to finish and plan the reverse change.',
@@ -262,6 +278,11 @@ export class TopologyAdministration {
       'QUORUM_UNAVAILABLE',
       'The topology has not been initialized yet. Make sure that all replicas are reachable, then try again.',
     );
+  }
+
+  #queuedView(record: TopologyRecord): ChangeView | undefined {
+    const unavailable = this.#deps.cluster.members.filter(isUnavailable).map(({ id }) => id);
+    return queuedView(record, unavailable);
   }
 
   async #view(record: TopologyRecord): Promise<ChangeView> {

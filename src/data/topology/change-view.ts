@@ -5,14 +5,16 @@ import {
   type MoveStage,
 } from '../../replication/placement/membership.ts';
 import { defaultPlacement } from '../../replication/placement/default-placement.ts';
+import { plural } from '../../base/runtime/plural.ts';
 import { describeMissingReplicas, type RegisteredGateway } from './gateway-registry.ts';
 import { progressOf } from './move-progress.ts';
 import { topologyOf, type TopologyRecord } from './record.ts';
 import type { ProgressRecord } from './change-records.ts';
 
-/** A topology change in progress, as shown to operators. */
+/** A topology change that is in progress or about to start, as shown to operators. */
 export interface ChangeView {
   readonly plan: string;
+  readonly isQueued: boolean;
   readonly epoch: number;
   readonly stage: 'COPYING' | 'CLEARING';
   readonly isPaused: boolean;
@@ -65,14 +67,38 @@ export function changeView(
   const needed = allMembers(topologyOf(record)).map(({ id }) => id);
   return {
     ...{ plan, epoch, stage: stages[stage].name, isPaused, isCancelled, lost },
+    isQueued: false,
     members: change.members.map(({ id }) => id),
     joining: without(change.members, members),
     leaving: without(members, change.members),
     partitionsMoving: countMovingPartitions(record, change.members, factor),
     ...{ done, waitsFor, progress: report },
     minutesLeft: isTimed ? minutesLeft(report?.workedMs, done) : undefined,
-    notes: describeMissingReplicas(gateways, needed),
+    notes: [...describeMissingReplicas(gateways, needed), ...describeQueue(record)],
   };
+}
+
+/** Shows the queued changes of partitioner as one change. Returns undefined if there are none. */
+export function queuedView(
+  record: TopologyRecord,
+  unavailable: readonly string[],
+): ChangeView | undefined {
+  if (!record.queued) return undefined;
+  const blocker = `it starts once all replicas are available, but these are not: ${unavailable.join(', ')}`;
+  return {
+    ...{ plan: 'queued', epoch: record.epoch, stage: 'COPYING' },
+    ...{ isQueued: true, isPaused: false, isCancelled: false },
+    members: record.members.map(({ id }) => id),
+    ...{ joining: [], leaving: [], lost: [], partitionsMoving: 0 },
+    ...{ done: undefined, minutesLeft: undefined, progress: undefined },
+    waitsFor: unavailable.length > 0 ? blocker : undefined,
+    notes: describeQueue(record),
+  };
+}
+
+function describeQueue({ queued = {} }: TopologyRecord): readonly string[] {
+  const count = Object.keys(queued).length;
+  return count > 0 ? [`A change of partitioner is queued for ${plural(count, 'model')}`] : [];
 }
 
 /** Progress is based on an estimate, so it is capped until the stage really ends. */

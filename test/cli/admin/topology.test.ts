@@ -9,6 +9,7 @@ import { startMemoryEdge } from '../../support/edge.ts';
 
 const change = {
   ...{ plan: '7c1e5a20', epoch: 8, stage: 'COPYING', isPaused: false, isCancelled: false },
+  isQueued: false,
   ...{ members: ['a', 'b'], joining: ['b'], leaving: [], lost: [], partitionsMoving: 9 },
   notes: [],
 };
@@ -33,6 +34,7 @@ const plan = {
 let edge;
 let calls;
 let changes;
+let listed;
 const topology = {
   plan: async (request) => {
     calls.push(request);
@@ -44,8 +46,8 @@ const topology = {
   pause: async () => changes.shift(),
   cancel: async () => changes.shift(),
   ranges: {
-    list: async (name) => (calls.push(name), ranges),
-    split: async (...args) => (calls.push(args), ranges),
+    list: async (name) => (calls.push(name), listed),
+    split: async (...args) => (calls.push(args), listed),
     merge: async (...args) => (calls.push(args), ranges),
     storage: async (query) => {
       calls.push(query);
@@ -75,6 +77,7 @@ beforeAll(async () => {
 beforeEach(() => {
   calls = [];
   changes = [];
+  listed = ranges;
 });
 afterAll(() => edge.close());
 
@@ -169,6 +172,45 @@ test('commits a change and watches it until it finishes', async () => {
 test('watch reports a canceled change as canceled', async () => {
   changes = [{ ...change, stage: 'CLEARING', isCancelled: true, members: ['a'] }];
   expect((await run('watch'))[1]).toMatch(/\nCanceled\. The data is on a\.\n$/);
+});
+
+test('watch continues with a queued change', async () => {
+  const queued = { ...change, plan: 'queued', isQueued: true };
+  changes = [{ ...change, stage: 'CLEARING', isCancelled: true }, queued, { ...change, plan: 'b' }];
+  expect((await run('watch'))[1].split('\n')).toEqual([
+    'Rolling back: deleting new copies',
+    '! The previous change was canceled.',
+    'Waiting for the next change to start',
+    expect.stringMatching(/^Step 1 of 2/),
+    'Done. The data is on a, b.',
+    '',
+  ]);
+  changes = [queued];
+  expect((await run('watch'))[1]).toContain('\nNo topology change is in progress.');
+});
+
+test('a keyspace with many ranges is summarized, except in JSON', async () => {
+  const many = Array.from({ length: 256 }, (_, at) => ({
+    ...{ tenant: 'demo', keyspace: 'Chat', from: at === 0 ? '' : `k${100 + at}` },
+    ...{ replicas: [`r${at % 12}`], movingTo: at === 9 ? ['r1'] : [] },
+    ...{ bytes: at === 7 ? 2_048 : 0, requestsPerSecond: at === 200 ? 50 : 0 },
+  }));
+  const rowsOf = async (line) =>
+    (await run(line))[1]
+      .split('\n')
+      .flatMap((row) => (row.startsWith('demo/') ? row.replace(/ +/g, ' ') : []));
+  const summary = 'demo/Chat (256 ranges) 2.0 KiB 50 12 replicas r1';
+  listed = [...many, ranges[0]];
+  expect(await rowsOf('ranges')).toEqual([summary, 'demo/log (first) 4.8 MiB 1.2k a,b -']);
+  listed = many;
+  expect(await rowsOf('ranges Chat')).toEqual([
+    summary,
+    'demo/Chat "k107" 2.0 KiB 0 r7 -',
+    'demo/Chat "k109" 0 B 0 r9 r1',
+    'demo/Chat "k300" 0 B 50 r8 -',
+  ]);
+  expect(await rowsOf('split Chat k112')).toEqual([summary, 'demo/Chat "k112" 0 B 0 r0 -']);
+  expect((await run('ranges Chat --json'))[1].match(/"from"/g)).toHaveLength(256);
 });
 
 test('ranges are shown, split, merged and moved', async () => {

@@ -61,6 +61,7 @@ export const topologyResolvers: Pick<
     requestsPerSecond: ({ requestsPerSecond }) => requestsPerSecond ?? null,
   },
   TopologyChange: {
+    queued: ({ isQueued }) => isQueued,
     paused: ({ isPaused }) => isPaused,
     cancelled: ({ isCancelled }) => isCancelled,
     done: ({ done }) => done ?? null,

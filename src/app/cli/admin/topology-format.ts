@@ -28,6 +28,8 @@ export interface PlanData {
 export interface ChangeData {
   readonly plan: string;
   readonly stage: 'COPYING' | 'CLEARING';
+  /** Older gateways lack it. */
+  readonly queued?: boolean;
   readonly paused: boolean;
   readonly cancelled: boolean;
   readonly members: readonly string[];
@@ -44,8 +46,7 @@ export interface ChangeData {
 
 export const planFields = `id epoch expiresAt keys keysMoving keysMovingIdeal bytesMoving minutes minutesMost lost notes replicas {
   id ${newField('region')} zone partitionsBefore partitionsAfter keysBefore keysAfter bytesBefore bytesAfter }`;
-export const changeFields =
-  'plan epoch stage paused cancelled members joining leaving lost partitionsMoving done minutesLeft keysCopied waitsFor gateway toldAt notes';
+export const changeFields = `plan epoch stage ${newField('queued')} paused cancelled members joining leaving lost partitionsMoving done minutesLeft keysCopied waitsFor gateway toldAt notes`;
 
 export interface RangeData {
   readonly tenant: string;
@@ -101,9 +102,11 @@ export function formatStartedChange({
 }
 
 export function formatChangeProgress(change: ChangeData): string {
-  const { stage, paused, cancelled, done, minutesLeft, keysCopied, waitsFor } = change;
+  const { stage, queued, paused, cancelled, done, minutesLeft, keysCopied, waitsFor } = change;
   const description = {
-    COPYING: `Step 1 of 2: copying  ${formatBar(done ?? 0)}`,
+    COPYING: queued
+      ? 'Waiting for the next change to start'
+      : `Step 1 of 2: copying  ${formatBar(done ?? 0)}`,
     CLEARING: cancelled ? 'Rolling back: deleting new copies' : 'Step 2 of 2: deleting old copies',
   }[stage];
   const remaining = minutesLeft ? `, about ${formatDuration(minutesLeft * 60_000)} left` : '';

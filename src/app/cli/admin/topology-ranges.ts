@@ -1,3 +1,5 @@
+import { compareKeys } from '../../../replication/placement/key-order.ts';
+import { plural } from '../../../base/runtime/plural.ts';
 import { UsageError, listFlag, stringFlag, type Flags } from '../args.ts';
 import type { Action } from '../client/action.ts';
 import { alignRight, formatTable } from '../output/table.ts';
@@ -16,7 +18,7 @@ export const rangeActions = {
     format: ({ cluster }) =>
       cluster.ranges.length === 0
         ? 'No keyspace uses the RANGE partitioner.\n'
-        : formatRanges(cluster.ranges),
+        : formatRanges(cluster.ranges, { isDetailed: keyspace !== undefined }),
   }),
   split: (flags: Flags, keyspace?: string, key?: string) =>
     boundaryAction(
@@ -40,7 +42,7 @@ export const rangeActions = {
     const query = `mutation ($keyspace: String!, $from: String!, $to: [ID!]!, $tenant: String) {
       ranges: moveRange(keyspace: $keyspace, from: $from, to: $to, tenant: $tenant) { ${rangeFields} } }`;
     const confirm = confirmRanges('moveRange', { ...variables, at: from, to }, rangeFields);
-    const format = createFormatter('The range is on those replicas.');
+    const format = createFormatter('The range is on those replicas.', from);
     return { query, variables: { ...variables, from, to }, format, confirm };
   },
 } as const;
@@ -65,18 +67,32 @@ function boundaryAction(
   const query = `mutation ($keyspace: String!, $at: String!, $tenant: String) {
     ranges: ${field}(keyspace: $keyspace, at: $at, tenant: $tenant) { ${rangeFields} } }`;
   const confirm = confirmRanges(field, variables, rangeFields);
-  return { query, variables: { ...variables }, format: createFormatter(doneMessage), confirm };
+  const format = createFormatter(doneMessage, variables.at);
+  return { query, variables: { ...variables }, format, confirm };
 }
 
-function createFormatter(doneMessage: string): (data: { ranges: Ranges }) => string {
+function createFormatter(doneMessage: string, key: string): (data: { ranges: Ranges }) => string {
   return ({ ranges }) => {
     const isMoving = ranges.some(({ movingTo }) => movingTo.length > 0);
     const movingMessage = 'Data is moving. Run "quorate topology watch" to follow the progress.';
-    return `${formatRanges(ranges)}\n${isMoving ? movingMessage : doneMessage}\n`;
+    return `${formatRanges(ranges, { key })}\n${isMoving ? movingMessage : doneMessage}\n`;
   };
 }
 
-export function formatRanges(ranges: Ranges, maxRows = Infinity): string {
+/** A keyspace with more ranges gets one row for all of them. A model with `partitionBy` starts with 256. */
+const maxRangesListed = 32;
+const maxStandouts = 5;
+const maxReplicasListed = 6;
+
+interface RangeListOptions {
+  readonly maxRows?: number;
+  /** Follows a summary with the largest, the busiest and the moving ranges. */
+  readonly isDetailed?: boolean;
+  /** Follows a summary with the range of this key. */
+  readonly key?: string;
+}
+
+export function formatRanges(ranges: Ranges, options: RangeListOptions = {}): string {
   const columns = [
     'KEYSPACE',
     'FROM',
@@ -85,18 +101,56 @@ export function formatRanges(ranges: Ranges, maxRows = Infinity): string {
     'REPLICAS',
     'MOVING TO',
   ];
-  const rows = ranges
-    .slice(0, maxRows)
-    .map(({ tenant, keyspace, from, bytes, requestsPerSecond, replicas, movingTo }) => [
-      `${tenant}/${keyspace}`,
-      formatKey(from),
-      bytes === null ? '-' : formatBytes(bytes),
-      requestsPerSecond === null ? '-' : formatCompact(requestsPerSecond),
-      replicas.join(','),
-      movingTo.length === 0 ? '-' : movingTo.join(','),
-    ]);
-  const omitted = ranges.length - rows.length;
-  return `${formatTable(columns, rows)}${omitted > 0 ? `… and ${omitted} more\n` : ''}`;
+  const keyspaces = [...Map.groupBy(ranges, ({ tenant, keyspace }) => `${tenant}/${keyspace}`)];
+  const all = keyspaces.flatMap(([name, own]) => {
+    const rowOf = (range: RangeData) => [name, formatKey(range.from), ...totalsOf([range])];
+    if (own.length <= maxRangesListed) return own.map(rowOf);
+    const summary = [name, `(${own.length} ranges)`, ...totalsOf(own)];
+    return [summary, ...selectRanges(own, options).map(rowOf)];
+  });
+  const rows = all.slice(0, options.maxRows);
+  const hint = options.isDetailed
+    ? 'Only the largest, the busiest and some moving ranges are listed. Add --json for all.'
+    : 'Run "quorate topology ranges KEYSPACE" for its largest and busiest ranges, or add --json for all.';
+  return [
+    formatTable(columns, rows),
+    all.length > rows.length ? `… and ${all.length - rows.length} more\n` : '',
+    keyspaces.some(([, own]) => own.length > maxRangesListed) ? `${hint}\n` : '',
+  ].join('');
+}
+
+/** Returns the ranges to list under a summary, in key order. */
+function selectRanges(ranges: Ranges, { isDetailed, key }: RangeListOptions): Ranges {
+  if (key !== undefined) return ranges.filter(({ from }) => compareKeys(from, key) <= 0).slice(-1);
+  if (!isDetailed) return [];
+  const top = (valueOf: (range: RangeData) => number): Ranges =>
+    ranges
+      .filter((range) => valueOf(range) > 0)
+      .sort((a, b) => valueOf(b) - valueOf(a))
+      .slice(0, maxStandouts);
+  const standouts = new Set([
+    ...top(({ bytes }) => bytes ?? 0),
+    ...top(({ requestsPerSecond }) => requestsPerSecond ?? 0),
+    ...top(({ movingTo }) => movingTo.length),
+  ]);
+  return ranges.filter((range) => standouts.has(range));
+}
+
+/** Returns the cells from SIZE on. A sum is unknown if any part is. */
+function totalsOf(ranges: Ranges): readonly string[] {
+  const sum = (field: 'bytes' | 'requestsPerSecond', format: (total: number) => string): string =>
+    ranges.some((range) => range[field] === null)
+      ? '-'
+      : format(ranges.reduce((total, range) => total + (range[field] ?? 0), 0));
+  const list = (field: 'replicas' | 'movingTo'): string => {
+    const ids = [...new Set(ranges.flatMap((range) => range[field]))];
+    if (ranges.length === 1) return ids.join(',') || '-';
+    return ids.length > maxReplicasListed
+      ? plural(ids.length, 'replica')
+      : ids.sort().join(',') || '-';
+  };
+  const sums = [sum('bytes', formatBytes), sum('requestsPerSecond', formatCompact)];
+  return [...sums, list('replicas'), list('movingTo')];
 }
 
 /** Quotes and escapes a key, which may contain line breaks or terminal escape sequences. */

@@ -103,8 +103,12 @@ async function watchChange(flags: Flags, ctx: CliContext): Promise<number> {
       print(`${color && lastLine !== '' ? clearLine : ''}${formatResult(lastChange, cluster)}\n`);
       return 0;
     }
+    const hasRolledBack = lastChange?.cancelled && lastChange.plan !== change.plan;
+    const notes = hasRolledBack
+      ? ['The previous change was canceled', ...change.notes]
+      : change.notes;
     lastChange = change;
-    for (const note of change.notes) {
+    for (const note of notes) {
       if (!printedNotes.has(note))
         print(`${color && lastLine !== '' ? clearLine : ''}! ${note}.\n`);
       printedNotes.add(note);
@@ -126,7 +130,8 @@ function formatResult(
   const members =
     lastChange?.members ?? replicas.filter(({ isMember }) => isMember).map(({ id }) => id);
   const verdict = lastChange?.cancelled ? 'Canceled' : 'Done';
-  const heading = lastChange ? verdict : 'No topology change is in progress';
+  // A queued change that is gone may have finished without moving data, or have been canceled.
+  const heading = lastChange && !lastChange.queued ? verdict : 'No topology change is in progress';
   return `${heading}. The data is on ${members.join(', ')}.`;
 }
 

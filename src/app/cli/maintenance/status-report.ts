@@ -9,7 +9,7 @@ import { topologyOf, type TopologyRecord } from '../../../data/topology/record.t
 import type { ClusterHealth } from '../../../data/metadata/cluster/cluster-health.ts';
 import type { RangeData } from '../admin/topology-format.ts';
 import { rangeFields } from '../admin/topology-ranges.ts';
-import { queryGateway, type GatewayAddress } from '../client/graphql-client.ts';
+import { newField, queryGateway, type GatewayAddress } from '../client/graphql-client.ts';
 
 /** One row of `quorate status`, with the API's field names. Null means unknown. */
 export interface ReplicaStatus {
@@ -43,7 +43,11 @@ export interface StatusReport {
   /** The ranges of RANGE keyspaces. Empty without a gateway, or if the query failed. */
   readonly ranges: readonly RangeData[];
   /** The topology change in progress. Null if there is none, or if the query failed. */
-  readonly change: { readonly plan: string; readonly paused: boolean } | null;
+  readonly change: {
+    readonly plan: string;
+    readonly paused: boolean;
+    readonly queued?: boolean;
+  } | null;
   /** The gateway's verdict. Null without a gateway, or if the gateway is too old to have one. */
   readonly health: HealthData | null;
 }
@@ -133,7 +137,7 @@ async function fetchRanges(gateway: GatewayAddress): Promise<readonly RangeData[
 /** Uses a separate query, because the change is read from the replicas, which may be down. */
 async function fetchChange(gateway: GatewayAddress): Promise<StatusReport['change']> {
   type Response = { readonly topologyChange: StatusReport['change'] };
-  const query = 'query change { topologyChange { plan paused } }';
+  const query = `query change { topologyChange { plan paused ${newField('queued')} } }`;
   const response = await queryGateway<Response>(gateway, query, {}).catch(() => undefined);
   return response?.topologyChange ?? null;
 }

@@ -99,7 +99,8 @@ export function formatStatus(report: StatusReport, color: boolean): string {
   ].join(', ');
   const replicaTable = formatReplicas(replicas, color);
   const changeLines = change ? [formatChange(change)] : [];
-  const rangeSection = ranges.length === 0 ? '' : `\n${formatRanges(ranges, maxRangesShown)}`;
+  const rangeSection =
+    ranges.length === 0 ? '' : `\n${formatRanges(ranges, { maxRows: maxRangesShown })}`;
   return `${replicaTable}\n${[summary, ...reasons, ...formatVerdict(report), ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
 }
 
@@ -130,7 +131,8 @@ function formatReplicas(replicas: readonly ReplicaStatus[], color: boolean): str
   );
 }
 
-function formatChange({ plan, paused }: NonNullable<StatusReport['change']>): string {
+function formatChange({ plan, paused, queued }: NonNullable<StatusReport['change']>): string {
+  if (queued) return 'A topology change is queued. Run "quorate topology watch" to follow it.';
   return paused
     ? `Topology change ${plan} is PAUSED. Run "quorate topology resume" to continue.`
     : `Topology change ${plan} is in progress. Run "quorate topology watch" to follow it.`;

@@ -46,7 +46,8 @@ export async function resize(options: ResizeOptions): Promise<ResizeOutcome> {
   while (!isStopping()) {
     try {
       const change = await fetchActiveChange(options);
-      if (change) {
+      // A queued change of partitioner keeps the members, and follows this move.
+      if (change && !change.queued) {
         reportStart();
         if (change.waitsFor && change.waitsFor !== waitsFor)
           print(`The data move is blocked: ${change.waitsFor}\n`);
