@@ -6,7 +6,7 @@ import { UsageError } from './app/cli/args.ts';
 import { printable } from './app/cli/output/printable.ts';
 import { commands, generalHelp, isCommand } from './app/cli/help.ts';
 import { handleOutputError } from './app/cli/output/output-error.ts';
-import { runCommand } from './app/cli/run.ts';
+import { runCommand, serverCommands } from './app/cli/run.ts';
 import type { CliContext } from './app/cli/context.ts';
 import { parseBoolean } from './base/config/booleans.ts';
 import { systemClock } from './base/runtime/clock.ts';
@@ -69,6 +69,14 @@ function reportError(error: unknown): number {
   return error instanceof UsageError ? 2 : 1;
 }
 
+/** Waits until a pipe's reader has taken the buffered output, which `process.exit` would drop. */
+async function flush(stream: NodeJS.WriteStream): Promise<void> {
+  if (stream.writableLength === 0) return;
+  // A failure is reported through `errored`, and must not replace the command's exit code.
+  stream.removeAllListeners('error').on('error', () => undefined);
+  await new Promise((resolve) => stream.write('', resolve));
+}
+
 const ctx: CliContext = {
   env: process.env,
   clock: systemClock,
@@ -79,6 +87,9 @@ const ctx: CliContext = {
 };
 const result = cluster.isWorker ? runWorker() : main(process.argv.slice(2), ctx);
 const code = await result.catch(reportError);
+// A server must stop even if nothing reads its log.
+const isServer = cluster.isWorker || serverCommands.has(process.argv[2] ?? '');
+if (!isServer) await Promise.all([process.stdout, process.stderr].map(flush));
 // Exit explicitly, because a socket to a frozen database would keep the process alive. Check `errored` first: the last
 // write may have failed without emitting an event yet.
 const { errored } = process.stdout;

@@ -19,6 +19,13 @@ test.each([['completion', 'bash'], ['--help']])(
   },
 );
 
+test('output that exceeds the buffer of a pipe is complete', () => {
+  const fill = 'data:text/javascript,process.stdout.write("x".repeat(1_000_000))';
+  const script = '"$0" --import "$1" "$2" --version | (sleep 1; tail -c 100)';
+  const { stdout } = spawnSync('sh', ['-c', script, process.execPath, fill, program]);
+  expect(String(stdout)).toMatch(/^x+\d+\.\d+\.\d+.*\n$/);
+});
+
 test('a closed pipe is a silent success, but a full disk is an error', () => {
   const errors = [];
   const end = (code) =>

@@ -51,7 +51,7 @@ const loaders: Readonly<Record<CommandName, () => Promise<Command>>> = {
 };
 
 /** Commands that keep running when standard output is closed. */
-const serverCommands: ReadonlySet<CommandName> = new Set(['dev', 'serve']);
+export const serverCommands: ReadonlySet<string> = new Set<CommandName>(['dev', 'serve']);
 
 export async function runCommand(
   name: CommandName,
