@@ -88,6 +88,16 @@ test.each([
   expect(await afterSteps(setting, steps)).toEqual(['']);
 });
 
+test.each([
+  [member, ''],
+  [`value.owner == auth.sub || has(auth.sub) && ${member}`, ''],
+  // Here the missing board ends her access, because an error is not negated.
+  [`!(${member})`, 'gap'],
+])('with the rule %s, the deletion of a board without her causes "%s"', async (when, heard) => {
+  const steps = ({ there }) => there.delete(admin, 'b', { keyspace: 'members' });
+  expect(await afterSteps({ when }, steps)).toEqual([heard]);
+});
+
 describe('access that only a merge of concurrent writes grants', () => {
   const both = (value) => `size(${value}) == 3`;
   const onRow = { when: both('value'), keyspace: 'app', key: 't' };

@@ -17,12 +17,14 @@ interface Term {
   readonly keyspace: string;
   readonly program: Program;
   readonly condition: Condition;
+  /** True if only `&&` and `||` lie between it and the whole condition. An error then denies exactly as false does. */
+  readonly isPositive: boolean;
 }
 
 const termsOf = memoize((rules: RuleSet): readonly Term[] =>
   rules.flatMap(({ allow, when, condition }) =>
     allow.includes('READ') && when !== undefined && condition
-      ? termsIn(parseCondition(when), condition)
+      ? termsIn(parseCondition(when), condition, true)
       : [],
   ),
 );
@@ -42,6 +44,7 @@ export function hasSameEffect(
   return termsOf(rules).every((term) => {
     if (term.keyspace !== keyspace) return true;
     const [one, other] = states.map((state) => evaluate(term, requester, state));
+    if (term.isPositive) return (one === true) === (other === true);
     return one === undefined || other === undefined ? one === other : equals(one, other);
   });
 }
@@ -63,17 +66,19 @@ function evaluate(
   }
 }
 
-function termsIn(node: ASTNode, condition: Condition): readonly Term[] {
+function termsIn(node: ASTNode, condition: Condition, isPositive: boolean): readonly Term[] {
   const lookup = nodesOf(node).find(isLookup);
   if (!lookup) return [];
   const inner = (parent: ASTNode): readonly Term[] =>
-    childrenOf(parent).flatMap((child) => termsIn(child, condition));
+    childrenOf(parent).flatMap((child) =>
+      termsIn(child, condition, isPositive && (parent.op === '&&' || parent.op === '||')),
+    );
   const keyless = withoutKeys(node);
   const { variables, lookups } = analyze(keyless);
   const [keyspace = '', ...others] = lookups;
   const usesOnlyUser = variables.keys().every((name) => name === 'auth' || constants.has(name));
   if (others.length > 0 || !usesOnlyUser) return inner(node);
-  return [{ keyspace, program: toProgram(keyless), condition }, ...inner(lookup)];
+  return [{ keyspace, program: toProgram(keyless), condition, isPositive }, ...inner(lookup)];
 }
 
 /** Returns a copy in which each lookup has a constant key, namely the name of its keyspace. */
