@@ -72,6 +72,18 @@ describe('in Postgres', () => {
   const query = (sql) => cluster.query('replica-1', sql);
   const shareLocks = () =>
     query(`select granted from pg_locks where relation = 'cells'::regclass and mode = 'ShareLock'`);
+  test('concurrent reads of a snapshot cause no warning', async () => {
+    const barrier = await open(replicas.postgres);
+    await barrier.hold(inTime());
+    const snapshot = await barrier.release(inTime());
+    const warnings = [];
+    const onWarning = ({ message }) => warnings.push(message);
+    process.on('warning', onWarning);
+    await Promise.all([1, 2, 3].map(() => snapshot.readMany([newRef()], inTime())));
+    process.off('warning', onWarning);
+    expect(warnings).toEqual([]);
+  });
+
   test('a position omits later transactions that logged nothing, whose IDs a crash can reuse', async () => {
     await store(replicas.postgres, newRef());
     const [{ id }] = await query('select pg_current_xact_id()::text as id');

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
+import { Limiter } from '../../../base/runtime/limiter.ts';
 import {
   barrierLimits,
   type Barrier,
@@ -62,6 +63,8 @@ export class PostgresBarrier implements Barrier, CellSource {
   readonly id: string;
   readonly #clock: Clock;
   readonly #connection: Connection;
+  /** `pg` has deprecated sending a statement while another is running. */
+  readonly #turns = new Limiter({ maxRunning: 1, maxQueued: Infinity });
 
   private constructor(connection: Connection, { id, clock }: BarrierDeps) {
     this.id = id;
@@ -113,7 +116,8 @@ export class PostgresBarrier implements Barrier, CellSource {
     call: Call,
     options: CallOptions,
   ): Promise<Reply> {
-    const running = this.#connection.run(kind.statement, kind.values([call], this.#connection));
+    const values = kind.values([call], this.#connection);
+    const running = this.#turns.run(() => this.#connection.run(kind.statement, values));
     const [reply] = kind.replies(await this.#await(running, options), [call]);
     if (reply instanceof ReplicaError) throw reply;
     return reply as Reply;
