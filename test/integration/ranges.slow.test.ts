@@ -214,3 +214,14 @@ test('ranges are split, moved and merged during writes, scans, deletes and subsc
   await eventually(() => ask(0, put, { key: lastKey, value: 1 }), 60_000);
   await stopped;
 }, 300_000);
+
+test('the list of ranges can be limited to one tenant', async () => {
+  const tenantsIn = async (args) =>
+    (await ask(0, `{ cluster { ranges${args} { tenant } } }`)).cluster.ranges.map(
+      ({ tenant }) => tenant,
+    );
+  const all = await tenantsIn('');
+  expect(all).not.toEqual([]);
+  expect(await tenantsIn(`(tenant: "${all[0]}")`)).toEqual(all);
+  expect(await tenantsIn('(tenant: "another")')).toEqual([]);
+});

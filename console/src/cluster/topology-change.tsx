@@ -92,7 +92,8 @@ function formatTitle({
     leaving.length > 0 &&
       `${listFormat.format(leaving)} ${leaving.length === 1 ? 'is' : 'are'} leaving`,
   ].filter((part) => part !== false);
-  const summary =
-    changes.length === 0 ? `Moving ${plural(partitionsMoving, 'partition')}` : changes.join(', ');
+  // A move of ranges or a change of partitioner moves none of the cluster's partitions.
+  const moving = partitionsMoving > 0 ? plural(partitionsMoving, 'partition') : 'data';
+  const summary = changes.length === 0 ? `Moving ${moving}` : changes.join(', ');
   return `${summary}${cancelled ? ' (rolling back)' : ''}${paused ? ' (paused)' : ''}`;
 }

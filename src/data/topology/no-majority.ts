@@ -21,7 +21,10 @@ export function lacksMajority(members: readonly MemberState[]): boolean {
 export function recoveryAdvice(members: readonly MemberState[]): string {
   const missing = unavailable(members);
   const names = missing.map(({ id, state }) => `${id} is ${state}`).join(', ');
-  const problem = `${missing.length} of ${members.length} replicas are unavailable (${names}), so the topology cannot be changed`;
+  const effect = lacksMajority(members)
+    ? 'the topology cannot be changed'
+    : 'some records of tenants and keyspaces cannot be read';
+  const problem = `${missing.length} of ${members.length} replicas are unavailable (${names}), so ${effect}`;
   const admit = 'run "quorate admit --accept-loss --config FILE"';
   return missing.every(({ state }) => state === 'REPAIRING')
     ? `${problem}. If a disk still holds their data, bring it back. If they stay REPAIRING, ${admit}`

@@ -41,13 +41,12 @@ export const topologyResolvers: Pick<
         ranges.storage({ search: orUndefined(search) ?? '', first: orUndefined(first) ?? 20 }),
       ),
     ranges: (_cluster, { keyspace, tenant }, context) =>
-      runWithAdvice(context, async ({ ranges }) =>
-        ranges.list(
-          orUndefined(keyspace) === undefined
-            ? undefined
-            : await resolveKeyspaceName(context, { keyspace: keyspace ?? '', tenant }),
-        ),
-      ),
+      runWithAdvice(context, async ({ ranges }) => {
+        if (typeof keyspace === 'string')
+          return ranges.list(await resolveKeyspaceName(context, { keyspace, tenant }));
+        const all = await ranges.list();
+        return tenant ? all.filter((range) => tenantNameOf(range.tenant) === tenant) : all;
+      }),
   },
   HealthAdvice: {
     command: ({ command }) => command ?? null,
