@@ -73,6 +73,39 @@ describe.each(['@generated', ''])('a partitioned model with "id: ID! %s"', (dire
   );
 });
 
+test.each([
+  ['its first attempt has an unknown outcome', '', true],
+  ['it is part of a transaction with an unknown outcome', '@transaction', true],
+  ['an earlier field has been applied', '', false],
+])('a creation with a wrong prefix is corrected although %s', async (_, directive, isCut) => {
+  const schema = schemaOf('').replaceAll('partitionBy', 'minimumWriteLevel: LINEARIZABLE, $&');
+  world = await createTypedWorld(['ann'], 1, schema);
+  world.network.restricted.add('ann');
+  const storage = {
+    getItem: (key) => (key.startsWith('quorate-author') ? '[null,"eve"]' : null),
+    setItem: () => undefined,
+    removeItem: () => undefined,
+  };
+  const client = world.connect({ models: { storage } });
+  world.query(client, '{ lines { nodes { id } } }');
+  await pass();
+  if (isCut) world.network.cut();
+  const text = `mutation ($id: ID!) ${directive} {
+    before: createLine(input: { roomId: "lobby" }) { id }
+    createRoom(input: { id: $id }) { id }
+    after: createLine(input: { roomId: $id }) { id } }`;
+  const id = crypto.randomUUID();
+  const outcome = world.mutate(client, text, { id }, { context: { draftIds: [id] } });
+  await pass(5_000);
+  world.network.isDown = false;
+  await pass(30_000);
+
+  expect(await outcome).toBe('OK');
+  const { rooms, lines } = await stored();
+  expect(rooms.nodes).toMatchObject([{ owner: 'ann' }]);
+  expect(lines.nodes.map(({ roomId }) => roomId).sort()).toEqual([rooms.nodes[0].id, 'lobby']);
+});
+
 test('a client that knows no prefixes gets a correction that it can apply repeatedly', async () => {
   const schema = schemaOf('@generated');
   world = await createTypedWorld(['ann'], 1, schema);

@@ -27,6 +27,7 @@ import {
   correctionOf,
   draftIdsOf,
   fitIds,
+  reachableEdits,
   refusesChosenId,
   renamed,
   type Fitted,
@@ -276,10 +277,12 @@ export class ModelWrites {
   async #sendPlanned(mutation: PendingMutation): Promise<() => Response> {
     const models = this.#models;
     const amendments = new Set<number>();
+    let reachable = Infinity;
     for (let corrections = 0; ;) {
       const { catalog } = models;
       const fitted = fitIds(catalog, models.author.id, mutation);
-      if (fitted) await this.#changeIds(mutation, fitted);
+      if (fitted) await this.#changeIds(mutation, fitted, reachable);
+      reachable = Infinity;
       try {
         return await this.#transmit(mutation);
       } catch (error) {
@@ -288,7 +291,9 @@ export class ModelWrites {
         // A gateway corrects one creation at a time.
         if (correction && corrections++ < mutation.edits.length) {
           models.author.correct(correction.user);
-          await this.#changeIds(mutation, { request: mutation, renamings: [correction] });
+          reachable = reachableEdits(correction, mutation);
+          const corrected = { request: mutation, renamings: [correction] };
+          await this.#changeIds(mutation, corrected, reachable);
           continue;
         }
         if (this.#amend(mutation, error, amendments)) continue;
@@ -322,10 +327,19 @@ export class ModelWrites {
     return false;
   }
 
-  /** Gives a mutation's records their new IDs, also in the mutations that name them. Those have not been sent. */
-  async #changeIds(mutation: PendingMutation, { request, renamings }: Fitted): Promise<void> {
-    if (mutation.uncertainSince !== undefined)
-      for (const renaming of renamings) await this.#checkUnapplied(renaming);
+  /**
+   * Gives a mutation's records their new IDs, also in the mutations that name them. Those have not been sent. No attempt
+   * has applied more than the first `reachable` edits.
+   */
+  async #changeIds(
+    mutation: PendingMutation,
+    { request, renamings }: Fitted,
+    reachable: number,
+  ): Promise<void> {
+    const doubtful =
+      mutation.uncertainSince === undefined ? [] : mutation.edits.slice(0, reachable);
+    for (const renaming of renamings)
+      if (doubtful.some(({ id }) => id === renaming.from)) await this.#checkUnapplied(renaming);
     this.#renamings.push(...renamings);
     const rename = (target: PendingMutation, { text, variables }: Fitted['request']): boolean => {
       const { edits, parts, rest } = target;

@@ -11,6 +11,7 @@ import {
   isBound,
   transactionOf,
   writtenFields,
+  type PendingMutation,
   type Update,
 } from './pending-mutation.ts';
 
@@ -114,6 +115,18 @@ export function correctionOf(error: unknown, update: Update): Correction | undef
     return undefined;
   const edit = ownCreation(update, value, (node) => isBound(node, 'expectedId'));
   return edit && { model: edit.model, from: edit.id, to, user };
+}
+
+/**
+ * Returns how many of the first edits an attempt may have applied. A gateway refuses a wrong prefix every time, and
+ * then runs no later field.
+ */
+export function reachableEdits(
+  { from, user }: Correction,
+  { edits, isTransaction }: PendingMutation,
+): number {
+  if (user !== undefined) return Infinity;
+  return isTransaction ? 0 : edits.findIndex(({ kind, id }) => kind === 'create' && id === from);
 }
 
 /** Returns whether a gateway refused an ID that the client chose, because a push has added `@generated`. */
