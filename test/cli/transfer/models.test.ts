@@ -36,7 +36,7 @@ const modelOf = (name, { settings, generated }) => `
   }`;
 const partitioned = ['Line', 'LineCopy'].map(
   (name) => `type ${name} @model(partitionBy: "roomId") {
-    id: ID! @generated  roomId: ID! @immutable  text: String  key: String }`,
+    id: ID! @generated  roomId: ID! @immutable  text: String  key: String  value: String }`,
 );
 const sdl = kinds
   .map((kind) => modelOf(kind.name, kind) + modelOf(`${kind.name}Copy`, kind))
@@ -237,6 +237,12 @@ describe('a partitioned model', () => {
       toLines([...'zaa'].map((text) => ({ key: 'k', roomId: 'ROOM', text }))),
       [],
     ],
+    [
+      'fields named key and value',
+      toLines([...'zaa'].map((text) => ({ key: 'k', value: 'v', roomId: 'ROOM', text }))),
+      [],
+    ],
+    ['CSV with those fields', 'key,value,roomId,text\nk,v,ROOM,z\nk,v,ROOM,a\nk,v,ROOM,a\n', []],
   ])('%s gets IDs in order, and the same ones when it is resumed', async (room, text, options) => {
     const again = (...more) =>
       load('WRITER', 'Line', text.replaceAll('ROOM', room), ...options, ...more);

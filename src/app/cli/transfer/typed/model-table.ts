@@ -81,7 +81,15 @@ export function findKeyColumns(names: readonly string[], options: ModelOptions):
 /** Returns whether a column named `key` holds the ID, as in an export, and not a field. */
 function hasExportedKey(names: readonly string[], shape: RecordShape): boolean {
   const has = (name: string): boolean => indexOfColumn(names, name) >= 0;
-  return has('key') && (has('value') || has('siblings') || matchPaths(shape, 'key').length === 0);
+  if (!has('key')) return false;
+  if (matchPaths(shape, 'key').length === 0) return true;
+  // An export has the partition field inside its value.
+  const others = names.filter((name) => !isNamed(name, 'key') && !isNamed(name, 'value'));
+  return (has('value') || has('siblings')) && !others.some((name) => fillsPartition(name, shape));
+}
+
+function fillsPartition(target: string, shape: RecordShape): boolean {
+  return matchPaths(shape, target).some(([field]) => field?.name === shape.partitionBy);
 }
 
 /** Returns whether a column shows that its row is the header: it holds the ID, or the field from which IDs are generated. */
@@ -90,7 +98,7 @@ export function identifiesRows(name: string, options: ModelOptions): boolean {
   const [index] = findKeyColumns([name], options);
   if (index !== undefined) return index >= 0;
   const [target = ''] = targetNames([name], options);
-  return matchPaths(shape, target).some(([field]) => field?.name === shape.partitionBy);
+  return fillsPartition(target, shape);
 }
 
 function findColumn(names: readonly string[], name: string): number {
