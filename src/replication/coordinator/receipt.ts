@@ -65,10 +65,10 @@ export function isGlobalQuorum(
   return !isLocal && required >= majority(replicationFactor);
 }
 
-/** Statuses from best to worst. */
+/** In a combined receipt, a later status replaces an earlier one. A replica is NOT_ASKED only if no read asked it. */
 const severity: readonly ReplicaStatus[] = [
-  'OK',
   'NOT_ASKED',
+  'OK',
   'PENDING',
   'REPAIRED',
   'STALE',

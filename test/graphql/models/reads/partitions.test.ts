@@ -104,6 +104,18 @@ test('a query of one partition asks only its replicas', () =>
     }
   }));
 
+test('the receipt of a query by IDs shows a quorum of each partition as asked', () =>
+  withBoards(async ({ run, world }) => {
+    const keyspace = world.keyspaces.find(({ name }) => name === 'Task');
+    const ids = boards.map((id) => `${partitionPrefix(id)}0`);
+    const { data } = await run(`{ tasks(where: { id: { in: ${JSON.stringify(ids)} } }) {
+      nodes { id } receipt { replicas { replica status } } } }`);
+    const asked = data.tasks.receipt.replicas.filter(({ status }) => status !== 'NOT_ASKED');
+    const askedFor = (id) =>
+      asked.filter(({ replica }) => world.owners(keyspace, id).includes(replica));
+    expect(ids.filter((id) => askedFor(id).length < 2)).toEqual([]);
+  }));
+
 test("a user's receipt does not show how many ranges hidden records made it read", () =>
   withBoards(async ({ store }) => {
     const { receipt } = await store.range(user('ada'), { keyspace: 'Task' }, { level: 'QUORUM' });
