@@ -4,6 +4,8 @@ import { assembleStore } from '../../src/app/assembly/store.ts';
 import { silentLog } from '../../src/base/runtime/log.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { seededRandom } from '../../src/base/runtime/random.ts';
+import { FetchShares } from '../../src/replication/coordinator/range/fetch-shares.ts';
+import { PageOrder } from '../../src/replication/coordinator/range/range-order.ts';
 import { me, UncachedBench } from '../support/bench.ts';
 import { indexedKeyspace, keysOf } from './find-world.ts';
 
@@ -123,6 +125,32 @@ test('a range of keys asks the replicas of as many ranges as it needs', async ()
   expect(across.asked).toBeLessThanOrEqual(12);
   const last = await measure(() => reads.range(390));
   expect([last.page.edges.length, last.page.hasNextPage]).toEqual([10, false]);
+});
+
+test('a receipt reports a repair in the first range, although the page was read again', async () => {
+  const settings = { partitioner: 'RANGE', splitKeys: every(10, 400) };
+  const { bench, call, put, without } = await indexedKeyspace(
+    ['/n'],
+    settings,
+    new UncachedBench(12),
+  );
+  const { receipt: first } = await put(numbered(0), { n: 0 }, { level: 'ALL' });
+  const [lagging, down] = first.replicas.map(({ replica }) =>
+    bench.replicas.find(({ id }) => id === replica),
+  );
+  await without([lagging], () => put(numbered(0), { n: 1 }));
+  const { receipt } = await without([down], () => call('range')({ first: 50 }));
+  expect(receipt).toMatchObject({ required: 2, stale: 1, repaired: 1 });
+});
+
+test('while a page waits for a slow replica, the others are not read far ahead', () => {
+  const shares = new FetchShares(new Map([['a', 1]]), 51, new PageOrder(false));
+  const progress = { decidedUpTo: 'k', passed: 4_000, found: 0 };
+  const holding = (rows) => ({ id: 'a', receivedRows: rows, keys: () => upTo(rows).map(numbered) });
+  expect([100, 1_001].map((rows) => shares.isRunningOut(holding(rows), progress))).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test('pages equal a plain filter, wherever the keys are and whichever replica lags', () => {

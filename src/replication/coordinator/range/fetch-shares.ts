@@ -17,6 +17,8 @@ const margin = 2;
 const minRows = 4;
 /** Estimates grow by this factor whenever they turn out too low, so that a scan takes few round trips. */
 const growthFactor = 4;
+/** Bounds the rows that pile up while the page waits for another replica. */
+const maxRowsAhead = 1_000;
 
 /** Returns the fraction of the partitions that each replica holds, given the primaries of each. */
 export function sharesOf(partitions: readonly (readonly string[])[]): ReadonlyMap<string, number> {
@@ -52,7 +54,7 @@ export class FetchShares {
     // The gateway must not hold many pages of large values from one replica.
     if (progress.decidedUpTo === undefined || source.wasCutByBytes) return false;
     const expected = this.#keysLeft(progress) * this.#shareOf(source, progress);
-    return this.#undecided(source, progress) < Math.floor(expected);
+    return this.#undecided(source, progress) < Math.min(Math.floor(expected), maxRowsAhead);
   }
 
   /** Returns the number of rows to fetch from the replica now. */
