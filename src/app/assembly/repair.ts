@@ -1,5 +1,6 @@
 import type { PurgeGuard } from '../../data/schemas/cascades/purge-guard.ts';
 import type { Cluster } from '../../data/metadata/cluster/cluster.ts';
+import { isMoving } from '../../data/metadata/cluster/placements.ts';
 import type { Consensus } from '../../replication/coordinator/agreement.ts';
 import { markLate } from '../../replication/coordinator/consensus/chosen-marker.ts';
 import { finishRound } from '../../replication/coordinator/finish-round.ts';
@@ -78,7 +79,8 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
   const toRepairKeyspace = (keyspace: Keyspace): RepairKeyspace => {
     const settle = (key: string, above: number) =>
       finishRound(deps, cluster.placeKey(keyspace, key), { above });
-    const view = { ...cluster.repairView(keyspace), settle, voters };
+    const latest = () => toRepairKeyspace(keyspace);
+    const view = { ...cluster.repairView(keyspace), settle, voters, latest };
     const markChosen = (key: string) => markLate(deps, cluster.placeKey(keyspace, key));
     return {
       ...view,
@@ -111,9 +113,10 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     clock,
     metrics,
     graceMs: settings.tombstoneGraceMs,
-    // Purge nothing during a move: a key's former replica may still hold the deleted value, and its rows are merged
-    // once more.
-    isHealthy: ({ id }) => cluster.replica(id)?.state === 'UP' && !cluster.topology.move,
+    // Purge nothing in a moving keyspace: a key's former replica may still hold the deleted value, and its rows are
+    // merged once more.
+    isHealthy: ({ id }, keyspace) =>
+      cluster.replica(id)?.state === 'UP' && !isMoving(cluster.topology, keyspace),
     isNeeded: async (ref) =>
       (await recordGuard.isNeeded(ref)) || (await deps.purgeGuard?.isNeeded(ref)) === true,
     hasHint: (ref) => hasHint(cluster, ref, deadlineIn(clock, hintCheckTimeoutMs)),

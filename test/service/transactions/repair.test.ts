@@ -70,6 +70,16 @@ describe('the guard of records', () => {
     expect(await subject.guard.isNeeded(record)).toBe(isNeeded);
   });
 
+  test.each([
+    ['no intent is left', [[], []], false],
+    ['the first listing misses an intent that is handed over', [[], [{ transaction: 't' }]], true],
+  ])('during a move of another keyspace, if %s', async (_, listings, isNeeded) => {
+    const { member, cluster, guard } = guarded();
+    cluster.topology.move = { stage: 'NEW' };
+    member.listIntents = async () => listings.shift();
+    expect(await guard.isNeeded(record)).toBe(isNeeded);
+  });
+
   test('does not reuse a listing that started before the question', async () => {
     const { member, guard } = guarded();
     let later;

@@ -59,7 +59,7 @@ function reusedOrCreated(
 /** Returns what a topology says about one keyspace. Topologies with equal parts place it alike. */
 export function partOfTopology(
   { epoch: _epoch, partitions, move, ...layout }: Topology,
-  keyspace: Keyspace,
+  keyspace: StoredName,
 ): unknown {
   const id = idOf(keyspace);
   const ownPart = ({ copies, ranges, ...rest }: Omit<Move, 'stage'>) => {
@@ -73,13 +73,15 @@ export function partOfTopology(
 }
 
 /** Reports whether a move is in progress that changes the members, or the keyspace's own layout. */
-export function isMoving(topology: Topology, keyspace: Keyspace): boolean {
+export function isMoving(topology: Topology, keyspace: StoredName): boolean {
   if (!topology.move) return false;
   const unmoved = partOfTopology({ ...topology, move: undefined }, keyspace);
   return !isDeepStrictEqual(partOfTopology(topology, keyspace), unmoved);
 }
 
-function idOf({ tenant, storageName }: Keyspace): string {
+type StoredName = Pick<Keyspace, 'tenant' | 'storageName'>;
+
+function idOf({ tenant, storageName }: StoredName): string {
   return `${tenant}/${storageName}`;
 }
 

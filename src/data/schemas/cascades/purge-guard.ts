@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { CellRef } from '../../../replication/replica/cell-ref.ts';
+import { isMoving } from '../../metadata/cluster/placements.ts';
 import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { isOpen, linksOf, type Link } from '../../metadata/keyspaces/link.ts';
 import { findDeleted, readOptions, uncached, type CascadeDeps } from './reads.ts';
@@ -28,7 +29,8 @@ export class PurgeGuard {
     for (const link of await this.#linksOf(tenant)) {
       const { parent, child, index } = link;
       if (parent.storageName !== storageName) continue;
-      if (!isOpen(link)) return true;
+      // A former replica may hold a child that no query finds until it is handed over.
+      if (!isOpen(link) || isMoving(cluster.topology, child)) return true;
       const query = { keyspace: child.name, index, equal: [JSON.stringify(key)], first: 1 };
       const options = readOptions(child, 'ALL');
       const { edges, hasNextPage } = await store.find({ tenant }, query, options, uncached);

@@ -34,6 +34,8 @@ export interface RepairKeyspace {
   joiningReplicasOf(partition: number): readonly Replica[];
   /** Returns the voting members. Even one that is no primary can hold misplaced rows. */
   readonly voters?: () => readonly Replica[];
+  /** Returns the keyspace as the current topology places it. */
+  readonly latest?: () => RepairKeyspace;
   readonly regionLayouts?: Placement['regionLayouts'];
   partitionOf(key: string): number;
   /** Runs a consensus round on the key with a ballot greater than `above`; see `AbandonedPromises`. */

@@ -112,8 +112,10 @@ export class RepairLoop {
     });
   }
 
-  async #repairIfDue(keyspace: RepairKeyspace, survey: Survey): Promise<void> {
+  async #repairIfDue(listed: RepairKeyspace, survey: Survey): Promise<void> {
     const { clock, owner, everyMs, antiEntropy, reaper } = this.#deps;
+    // A move of any keyspace fences the epoch in which the round began.
+    const keyspace = listed.latest?.() ?? listed;
     const bystanders = await inSlice(clock, () => bystandersWithRows(survey, keyspace));
     if (bystanders.length === 0 && this.#isSettled(survey, keyspace)) return;
     const steps = stepCount(keyspace);

@@ -22,8 +22,8 @@ export interface ReaperDeps {
   readonly hasHint: (ref: CellRef) => Promise<boolean>;
   /** Returns true if the cell must be kept although it is dead. It is called after the cell has been read. */
   readonly isNeeded?: (ref: CellRef) => Promise<boolean>;
-  /** Returns true if the replica is neither down nor under repair. */
-  readonly isHealthy: (replica: Replica) => boolean;
+  /** Returns true if the replica is neither down nor under repair, and the keyspace is not moving. */
+  readonly isHealthy: (replica: Replica, keyspace: RepairKeyspace) => boolean;
 }
 
 export interface ReapResult {
@@ -55,7 +55,7 @@ export class TombstoneReaper {
   async reap(keyspace: RepairKeyspace): Promise<ReapResult> {
     const result = { collected: 0, kept: 0 };
     for (const replica of firstPrimaries(keyspace)) {
-      if (!this.#deps.isHealthy(replica)) continue;
+      if (!this.#deps.isHealthy(replica, keyspace)) continue;
       for await (const page of this.#listTombstones(keyspace, replica)) {
         const owned = page.filter(
           ({ key }) => keyspace.primariesOf(keyspace.partitionOf(key))[0] === replica,
@@ -96,7 +96,7 @@ export class TombstoneReaper {
   async #collect(keyspace: RepairKeyspace, { key }: Tombstone): Promise<boolean> {
     const ref = refIn(keyspace, key);
     const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
-    if (!primaries.every(this.#deps.isHealthy)) return false;
+    if (!primaries.every((replica) => this.#deps.isHealthy(replica, keyspace))) return false;
     try {
       const options = this.#callOptions();
       const states = await Promise.all(primaries.map((replica) => replica.read(ref, options)));

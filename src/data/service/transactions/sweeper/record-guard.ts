@@ -1,3 +1,4 @@
+import type { Topology } from '../../../../replication/placement/membership.ts';
 import { intentPages } from '../../../../replication/replica/intent-source.ts';
 import type { CellRef } from '../../../../replication/replica/replica.ts';
 import type { Clock } from '../../../../base/runtime/clock.ts';
@@ -43,24 +44,30 @@ export class RecordGuard {
     return this.#next;
   }
 
-  /** During a move, an intent could pass from a replica that is listed later to one that was listed earlier. */
+  /**
+   * During a move, an intent can pass from a replica that is listed later to one that was listed earlier. Within an epoch
+   * it passes only once, so a second listing finds it.
+   */
   async #list(): Promise<Unfinished> {
-    const { epoch } = this.#cluster.topology;
-    if (!this.#isStable(epoch)) return undefined;
+    const { epoch, move } = this.#cluster.topology;
+    if (!this.#isStable({ epoch, move })) return undefined;
     const transactions = new Set<string>();
     const callOptions = () => deadlineIn(this.#clock, listTimeoutMs);
-    await Promise.all(
-      this.#cluster.members.map(async (member) => {
-        for await (const page of intentPages(member, callOptions))
-          for (const { transaction } of page) transactions.add(transaction);
-      }),
-    );
-    return this.#isStable(epoch) ? transactions : undefined;
+    const listAll = () =>
+      Promise.all(
+        this.#cluster.members.map(async (member) => {
+          for await (const page of intentPages(member, callOptions))
+            for (const { transaction } of page) transactions.add(transaction);
+        }),
+      );
+    await listAll();
+    if (move) await listAll();
+    return this.#isStable({ epoch, move }) ? transactions : undefined;
   }
 
-  #isStable(epoch: number): boolean {
+  #isStable({ epoch, move }: Pick<Topology, 'epoch' | 'move'>): boolean {
     const { topology, members, unconfigured } = this.#cluster;
     const areAllUp = unconfigured.length === 0 && members.every(({ state }) => state === 'UP');
-    return areAllUp && topology.epoch === epoch && !topology.move;
+    return areAllUp && topology.epoch === epoch && topology.move === move;
   }
 }
