@@ -115,7 +115,6 @@ export const memoryTopology: Services['topology'] = {
     split: refused,
     merge: refused,
     move: refused,
-    pruneDroppedKeyspaces: refused,
   },
 };
 

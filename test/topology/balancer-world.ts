@@ -41,7 +41,6 @@ export class BalancerWorld {
       ...{ clock, log: silentLog, owner: 'g', hotModels: this.hotModels },
       ...{ cluster: this.#cluster, manager: this.#manager },
       directory: { all: async () => [...this.measured.keys()] },
-      ranges: { pruneDroppedKeyspaces: async () => {} },
       sizes: { of: async () => new Map([...this.measured].map((pair) => this.#misjudge(pair))) },
       loadReports: { publish: async () => {}, collect: async () => this.loads },
       settings: { automatic: true, splitMegabytes, splitRequestsPerSecond: 2_000 },

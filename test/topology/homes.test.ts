@@ -213,6 +213,64 @@ describe('a push that names another partitioner', () => {
     expect((await push(model('Note', hashed), { dryRun: true })).changes).toHaveLength(1);
   });
 
+  test.each(['FILL', 'JOINT', 'NEW'])(
+    'does not block the replacement of a replica that is lost in %s',
+    async (stage) => {
+      const initialMembers = [1, 2, 3, 4, 5].map((number) => `replica-${number}`);
+      const world = await cluster(6, { initialMembers });
+      const { bench, here, push, fill, holders, settle, keyspace, topology } = world;
+      const { administration, manager } = topology;
+      await push(model('Note'));
+      await fill();
+      await bench.quiet();
+      const [lost] = holders();
+      await push(model('Note', hashed));
+      while (manager.current.change?.stage !== stage) await bench.clock.advance(100);
+      bench.replica(lost).all('down');
+      await bench.clock.advance(5_000);
+      await bench.run(Promise.all(ids.map((id) => here.put('Note', id, { n: 1 }))));
+      const replace = [{ old: lost, new: 'replica-6' }];
+      const plan = await bench.run(
+        administration.plan({ add: [], remove: [], replace, acceptLoss: true }),
+      );
+      await bench.run(administration.commit(plan.id));
+      await settle();
+      expect(manager.current.members.map(({ id }) => id)).not.toContain(lost);
+      expect(administration.partitionerOf(await keyspace())).toBe('CONSISTENT_HASH');
+      const { edges } = await bench.run(
+        here.store.range({ tenant: 't' }, { keyspace: 'Note', first: 100 }, {}),
+      );
+      expect(edges.map(({ entry }) => JSON.parse(entry.live[0].value).n)).toEqual(ids.map(() => 1));
+    },
+  );
+
+  test('leaves nothing in the topology record for models that are gone', async () => {
+    const { bench, here, push, settle, topology } = await cluster(3);
+    for (let round = 0; round < 3; round += 1) {
+      await push(model('Note'), { force: true });
+      await push(model('Note', hashed));
+      await settle();
+      await push(model('Tag'), { force: true });
+      await bench.run(here.directory.drop('t', 'Note'));
+    }
+    expect(Object.keys(topology.manager.current.ranges)).toEqual(['t/Note@3']);
+  });
+
+  test('leaves the balancer a turn, however often a tenant pushes', async () => {
+    const ranges = { automatic: true, splitMegabytes: 1_024, splitRequestsPerSecond: 2_000 };
+    const { bench, push, settle, topology } = await cluster(4, { ranges });
+    await push(model('Note'));
+    const steps = [];
+    for (let round = 0; round < 6; round += 1) {
+      await push(model('Note', round % 2 ? 'partitioner: RANGE' : hashed));
+      let waits = 0;
+      for (; !topology.manager.current.change; waits += 1) await bench.clock.advance(1_000);
+      steps.push(waits);
+      await settle();
+    }
+    expect(steps.map((waits) => waits > 70)).toEqual([false, false, false, false, false, true]);
+  });
+
   test('divides a large model into ranges, so that it does not fill its home', async () => {
     const ranges = { automatic: false, splitMegabytes: 0.004, splitRequestsPerSecond: 2_000 };
     const { push, fill, holders, settle, keyspace, topology } = await cluster(8, { ranges });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { pruneDroppedKeyspaces } from '../../src/data/topology/range-administration.ts';
 import { startChange } from '../../src/data/topology/record.ts';
 import { Bench, me, rejectionOf } from '../support/bench.ts';
 
@@ -162,11 +163,12 @@ test('only the ranges of dropped keyspaces are pruned', async () => {
   await bench.keyspace('old', { partitioner: 'RANGE' });
   await desk('split', log, 't');
   await desk('split', { ...log, keyspace: 'old' }, 't');
-  await desk('pruneDroppedKeyspaces');
   const { manager } = bench.gateway.topology;
+  const prune = () => bench.run(pruneDroppedKeyspaces({ ...bench.gateway, manager }));
+  await prune();
   expect(Object.keys(manager.current.ranges)).toEqual(['acme/log', 'acme/old']);
   await bench.run(bench.store.dropKeyspace(me, 'old'));
-  await desk('pruneDroppedKeyspaces');
+  await prune();
   expect(Object.keys(manager.current.ranges)).toEqual(['acme/log']);
   expect(await desk('list', log)).toHaveLength(3);
 });

@@ -19,7 +19,11 @@ import {
 import { HotModels } from '../../data/topology/load/hot-models.ts';
 import { LoadMeter } from '../../data/topology/load/load-meter.ts';
 import { legacyLoadRecords, LoadReports } from '../../data/topology/load/load-reports.ts';
-import { RangeBalancer, type RangeSettings } from '../../data/topology/load/range-balancer.ts';
+import {
+  balancerTurnMs,
+  RangeBalancer,
+  type RangeSettings,
+} from '../../data/topology/load/range-balancer.ts';
 import { RangeSizes } from '../../data/topology/load/range-sizes.ts';
 import { MoveProgress } from '../../data/topology/move-progress.ts';
 import { MoveThrottle } from '../../data/topology/move-throttle.ts';
@@ -90,8 +94,12 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
   const { gateway, share, gossipTables = () => [], elections = defaultElectionTiming } = options;
   const manager = new TopologyManager(deps, cluster);
   const gossip = new Gossip({ clock, gatewayId: owner, tables: gossipTables });
-  const splitBytes = (options.ranges ?? manualRanges).splitMegabytes * 1_048_576;
-  const partitioners = new PartitionerChanges({ clock, cluster, directory, manager, splitBytes });
+  const { automatic, splitMegabytes } = options.ranges ?? manualRanges;
+  const partitioners = new PartitionerChanges({
+    ...{ clock, cluster, directory, manager },
+    splitBytes: splitMegabytes * 1_048_576,
+    balancerTurnMs: automatic ? balancerTurnMs : 0,
+  });
   const mover = new Mover({
     ...{ clock, log, cluster, directory, manager, owner },
     timing: options.moverTiming ?? defaultMoverTiming,
@@ -170,7 +178,7 @@ function assembleAdministration(
     start: () => [
       new MoveProgress({ clock, log, gateway, records: progress }).start(mover, manager),
       registry.start(),
-      new RangeBalancer({ ...shared, ranges, meter, hotModels, settings }).start(),
+      new RangeBalancer({ ...shared, meter, hotModels, settings }).start(),
       releaseAbandonedLeases({ ...shared, gossip, mover }),
     ],
   };

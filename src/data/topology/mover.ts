@@ -186,7 +186,9 @@ export class Mover {
     const amended = includeLateKeyspaces({ record, keyspaces: await directory.all() });
     if (!amended) return;
     await manager.change((latest) =>
-      isRunningIn(record.epoch, latest) ? { ...amended, leaders: latest.leaders } : undefined,
+      isRunningIn(record.epoch, latest)
+        ? { ...amended, leaders: latest.leaders, queued: latest.queued }
+        : undefined,
     );
     throw new Superseded();
   }

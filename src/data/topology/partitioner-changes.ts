@@ -11,13 +11,16 @@ import { deadlineIn } from '../../base/runtime/deadline.ts';
 import { estimateKeyspaceSizes, mapLimited } from './keyspace-sizes.ts';
 import { shortestSeparator } from './load/split-key.ts';
 import {
+  addedListBytes,
   dequeue,
   enqueue,
+  maxRangesPerChange,
+  spareListBytes,
   maxRangesToHash,
   targetPartitioner,
   type PreparedChange,
 } from './partitioner-queue.ts';
-import { isUnavailable } from './range-administration.ts';
+import { isUnavailable, pruneDroppedKeyspaces } from './range-administration.ts';
 import { rangesIn } from './range-edits.ts';
 import type { MovablePartitioner } from './record.ts';
 import type { TopologyManager } from './topology-manager.ts';
@@ -25,13 +28,18 @@ import type { TopologyManager } from './topology-manager.ts';
 export interface PartitionerChangeDeps {
   readonly clock: Clock;
   readonly cluster: Cluster;
-  readonly directory: Pick<Directory, 'reload'>;
+  readonly directory: Pick<Directory, 'all' | 'reload'>;
   readonly manager: Pick<TopologyManager, 'current' | 'refresh' | 'change'>;
   /** The size above which a range splits. */
   readonly splitBytes: number;
+  /** How long the balancer needs without a change in progress to start its own; 0 if it is off. */
+  readonly balancerTurnMs: number;
 }
 
-const maxKeyspacesPerChange = 200;
+/** The balancer gets a turn after this many moves, because a tenant's pushes could follow each other forever. */
+const maxMovesInARow = 5;
+/** Room in the topology record for the ranges of a large keyspace, which are chosen only when its change starts. */
+const reservedBytes = 16_384;
 const sampledKeys = 1_000;
 const callTimeoutMs = 5_000;
 
@@ -46,6 +54,8 @@ export interface PartitionerChange {
 /** Moves keyspaces between RANGE and CONSISTENT_HASH, online. */
 export class PartitionerChanges {
   readonly #deps: PartitionerChangeDeps;
+  #movesInARow = 0;
+  #waitsUntilMs = -Infinity;
 
   constructor(deps: PartitionerChangeDeps) {
     this.#deps = deps;
@@ -56,10 +66,15 @@ export class PartitionerChanges {
     wanted: ReadonlyMap<Keyspace, PartitionerName>,
   ): Promise<readonly PartitionerChange[]> {
     const record = await this.#deps.manager.refresh();
+    const layout = record?.change ?? record ?? {};
+    const queuedBytes = JSON.stringify(record?.queued ?? {}).length;
+    let spareBytes = spareListBytes(layout) - queuedBytes - reservedBytes;
     return [...wanted].flatMap(([keyspace, to]) => {
       const from = targetPartitioner(record, keyspace);
-      const ranges = rangesIn(record?.change ?? record ?? {}, keyspace).length;
-      return from === to ? [] : [{ keyspace, from, to, obstacle: obstacleOf(from, to, ranges) }];
+      if (from === to) return [];
+      spareBytes -= addedListBytes(layout, keyspace, []);
+      const ranges = rangesIn(layout, keyspace).length;
+      return { keyspace, from, to, obstacle: obstacleOf(from, to, { ranges, spareBytes }) };
     });
   }
 
@@ -75,21 +90,27 @@ export class PartitionerChanges {
 
   /** Starts the queued changes, unless a member is unavailable. Rejects if a replica fails. */
   async startQueued(): Promise<void> {
-    const { cluster, manager } = this.#deps;
-    if (cluster.members.some(isUnavailable)) return;
-    const queued = Object.entries(manager.current?.queued ?? {}).slice(0, maxKeyspacesPerChange);
+    const { clock, cluster, manager, balancerTurnMs } = this.#deps;
+    if (this.#movesInARow === maxMovesInARow)
+      [this.#movesInARow, this.#waitsUntilMs] = [0, clock.monotonicMs() + balancerTurnMs];
+    if (clock.monotonicMs() < this.#waitsUntilMs || cluster.members.some(isUnavailable)) return;
+    // The balancer does this too, but it may be off.
+    await pruneDroppedKeyspaces(this.#deps);
+    const queued = Object.entries(manager.current?.queued ?? {}).slice(0, maxRangesPerChange);
     const prepared = await mapLimited(queued, ([id, to]) => prepare(this.#deps, id, to));
-    await manager.change((record) => dequeue(record, prepared));
+    const { change } = await manager.change((record) => dequeue(record, prepared));
+    if (change) this.#movesInARow += 1;
   }
 }
 
 function obstacleOf(
   from: PartitionerName,
   to: PartitionerName,
-  ranges: number,
+  { ranges, spareBytes }: { ranges: number; spareBytes: number },
 ): string | undefined {
   if (from === 'MODULO_HASH' || to === 'MODULO_HASH')
     return 'only RANGE and CONSISTENT_HASH can change into each other';
+  if (spareBytes < 0) return "the cluster's list of ranges is full until an operator merges some";
   return to === 'CONSISTENT_HASH' && ranges > maxRangesToHash
     ? `it has too many ranges: ${ranges} (limit ${maxRangesToHash})`
     : undefined;

@@ -121,22 +121,6 @@ export class RangeAdministration {
     });
   }
 
-  /** Removes the ranges of dropped keyspaces from the topology record. */
-  async pruneDroppedKeyspaces(): Promise<void> {
-    const { directory, manager } = this.#deps;
-    const { current } = manager;
-    if (!current?.ranges) return;
-    const ids = new Set((await directory.all()).map(keyspaceId));
-    const remaining = Object.entries(current.ranges).filter(([id]) => ids.has(id));
-    if (remaining.length === Object.keys(current.ranges).length) return;
-    // Require the same epoch, since a newer record may hold ranges of a keyspace created after the listing.
-    await manager.change((record) =>
-      record.epoch === current.epoch && !record.change
-        ? replaceRanges(record, Object.fromEntries(remaining))
-        : undefined,
-    );
-  }
-
   /** Returns a ring point whose primaries include `to`. */
   #findPoint(
     to: readonly string[],
@@ -217,6 +201,27 @@ export class RangeAdministration {
       { value: name },
     );
   }
+}
+
+/** Removes the ranges of dropped keyspaces from the topology record. */
+export async function pruneDroppedKeyspaces({
+  directory,
+  manager,
+}: {
+  readonly directory: Pick<Directory, 'all'>;
+  readonly manager: Pick<TopologyManager, 'current' | 'change'>;
+}): Promise<void> {
+  const { current } = manager;
+  if (!current?.ranges) return;
+  const ids = new Set((await directory.all()).map(keyspaceId));
+  const remaining = Object.entries(current.ranges).filter(([id]) => ids.has(id));
+  if (remaining.length === Object.keys(current.ranges).length) return;
+  // Require the same epoch, since a newer record may hold ranges of a keyspace created after the listing.
+  await manager.change((record) =>
+    record.epoch === current.epoch && !record.change
+      ? replaceRanges(record, Object.fromEntries(remaining))
+      : undefined,
+  );
 }
 
 /** A SUSPECT replica still counts as available. */

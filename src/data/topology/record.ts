@@ -51,6 +51,11 @@ export interface TopologyRecord {
 /** The partitioners between which a keyspace can move. */
 export type MovablePartitioner = Exclude<PartitionerName, 'MODULO_HASH'>;
 
+/** See `Ranges`. */
+export function partitionerOfRanges(ranges: Ranges[string]): MovablePartitioner {
+  return ranges.length === 0 ? 'CONSISTENT_HASH' : 'RANGE';
+}
+
 export function topologyOf({ change, ...layout }: TopologyRecord): Topology {
   const lost = change?.lost.length ? { lost: change.lost } : {};
   const move = change && { ...layoutOf(change), stage: change.stage, ...lost };
@@ -71,13 +76,13 @@ export function startChange(
     lost: readonly string[];
   },
 ): TopologyRecord {
-  const { epoch, partitions } = record;
+  const { epoch, partitions, queued } = record;
   const { plan, to = record.members, lost } = options;
   const { copies = record.copies, ranges = record.ranges } = options;
   const flags = { isPaused: false, isCancelled: false, lost };
   const layout = layoutOf({ members: to, copies, ranges });
   const change = { plan, ...layout, stage: 'FILL', ...flags } as const;
-  return { epoch: epoch + 1, partitions, ...layoutOf(record), change };
+  return { epoch: epoch + 1, partitions, ...layoutOf(record), change, ...(queued && { queued }) };
 }
 
 /** Replaces the ranges in a new epoch. The caller must ensure that no key changes replicas. */
@@ -120,7 +125,7 @@ export function cancelChange(record: TopologyRecord): TopologyRecord | undefined
 /** The mark is in the plan's id, which gateways of every release preserve and show. */
 const automaticPrefix = 'auto-';
 
-/** Marks the change in progress, if any, as the balancer's. */
+/** Marks the change in progress, if any, as one that no operator started. */
 export function markAutomatic(record: TopologyRecord): TopologyRecord {
   const { change } = record;
   return change
@@ -130,12 +135,19 @@ export function markAutomatic(record: TopologyRecord): TopologyRecord {
 
 /**
  * Drops an automatic change, and keeps the side of it that has every acknowledged write. The result may only be used to
- * start a change of members, whose NEW stage hands over the rows that are left on the other side.
+ * start a change of members, whose NEW stage hands over the rows that are left on the other side. Unfinished changes of
+ * partitioner return to the queue.
  */
 export function withoutAutomaticChange(record: TopologyRecord): TopologyRecord {
   const { change, ...rest } = record;
   if (!change?.plan.startsWith(automaticPrefix)) return record;
-  return change.stage === 'NEW' ? { ...rest, ranges: change.ranges } : rest;
+  if (change.stage === 'NEW') return { ...rest, ranges: change.ranges };
+  const undone = Object.entries(change.ranges ?? {}).flatMap(([id, next]) => {
+    const to = partitionerOfRanges(next);
+    return to === partitionerOfRanges(record.ranges?.[id] ?? next) ? [] : [[id, to] as const];
+  });
+  if (undone.length === 0) return rest;
+  return { ...rest, queued: { ...Object.fromEntries(undone), ...record.queued } };
 }
 
 /** Returns undefined if no change is in progress or it is already in that state. */

@@ -19,7 +19,7 @@ import {
   type Holdings,
   type Measurement,
 } from '../holdings.ts';
-import { isUnavailable, type RangeAdministration } from '../range-administration.ts';
+import { isUnavailable, pruneDroppedKeyspaces } from '../range-administration.ts';
 import { keyspaceId, rangesIn } from '../range-edits.ts';
 import type { TopologyRecord } from '../record.ts';
 import type { TopologyManager } from '../topology-manager.ts';
@@ -54,7 +54,6 @@ export interface RangeBalancerDeps {
   readonly cluster: Cluster;
   readonly directory: Directory;
   readonly manager: TopologyManager;
-  readonly ranges: RangeAdministration;
   readonly sizes: RangeSizes;
   readonly loadReports: LoadReports;
   readonly hotModels: HotModels;
@@ -69,6 +68,8 @@ const leaseMs = 30_000;
 const maxSurveyAgeMs = { complete: 300_000, incomplete: 60_000 };
 /** The pause after a topology change, in which operators can start their own, and after they cancel an automatic one. */
 const cooldownMs = { finished: 60_000, canceled: 3_600_000 };
+/** The balancer can start a move if no other change runs for this long. */
+export const balancerTurnMs = cooldownMs.finished + 3 * everyMs;
 /** A range that has not been measured for this long is assumed to no longer exist. */
 const peakTtlMs = 600_000;
 /** A gateway reports a keyspace only if its load reaches this fraction of the split threshold. */
@@ -169,8 +170,8 @@ export class RangeBalancer {
   }
 
   async #survey(): Promise<Survey> {
-    const { clock, cluster, directory, ranges, sizes, log } = this.#deps;
-    await ranges.pruneDroppedKeyspaces();
+    const { clock, cluster, directory, sizes, log } = this.#deps;
+    await pruneDroppedKeyspaces(this.#deps);
     const keyspaces = await directory.all();
     const { topology } = cluster;
     if (spareRecordBytes(topology) < 4_096)
