@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import pg from 'pg';
 import { Connections } from '../../src/app/assembly/connections.ts';
 import { systemClock } from '../../src/base/runtime/clock.ts';
@@ -6,10 +6,14 @@ import { silentLog } from '../../src/base/runtime/log.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { gatewayLevel } from '../../src/replication/replica/gateway-level.ts';
 import { idleTimeoutMs } from '../../src/replication/replica/postgres/batching/slot.ts';
+import { ChangeNotifier } from '../../src/replication/replica/postgres/changes/change-notifier.ts';
 import { connect } from '../../src/replication/replica/postgres/connection/connection.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { eventually } from '../support/store.ts';
 import { startTcpProxy } from '../support/tcp-proxy.ts';
+
+// A write's notification follows it at some later time, and would use or open a connection in the middle of a test.
+jest.spyOn(ChangeNotifier.prototype, 'schedule').mockImplementation(() => undefined);
 
 let cluster;
 let close;
@@ -21,7 +25,7 @@ const query = (sql) => cluster.query('replica-1', sql);
 const sessions = `pg_stat_activity where datname = current_database() and application_name like 'quorate-gateway%'`;
 const countSessions = async () => (await query(`select from ${sessions}`)).length;
 
-/** Opens the clients that a gateway has for one database. Its clock can jump ahead, which also fires its long timers. */
+/** Opens a gateway's clients for one database. Its clock can jump ahead, which also fires its long timers. */
 function openGateway(region = 'here', url = cluster.replicas[0].url) {
   let aheadMs = 0;
   const timers = new Set<() => void>();
@@ -58,6 +62,13 @@ function openGateway(region = 'here', url = cluster.replicas[0].url) {
   return {
     ...{ replica, inTime, read, write, calls },
     everything: () => Promise.all(calls.map((call) => call())),
+    /** Gives each of the four batchers one connection. A batcher may borrow another's while its own is opening. */
+    async connect() {
+      for (const call of calls) await call();
+      await eventually(async () => expect(replica.shared.openSlots).toHaveLength(4));
+      await write();
+      await read();
+    },
     async load() {
       const keys = Array.from({ length: 150 }, (_, n) => `k${n}`);
       await Promise.all(keys.flatMap((key) => [read(key), write(key)]));
@@ -75,6 +86,7 @@ function idleUntil(gateway, count) {
     for (const call of gateway.calls) await call();
     gateway.pass(idleTimeoutMs / 3);
     expect(await countSessions()).toBe(count);
+    expect(gateway.replica.shared.openSlots).toHaveLength(count);
   });
 }
 
@@ -99,7 +111,7 @@ test('a replica that is far away keeps its connections, even in the same region'
   const proxy = await startTcpProxy(url);
   const gateway = openGateway('here', proxy.url(url));
   try {
-    await gateway.everything();
+    await gateway.connect();
     gateway.pass(1);
     proxy.delay(15);
     await gateway.read();
@@ -113,7 +125,7 @@ test('a replica that is far away keeps its connections, even in the same region'
 
 test('reads that have a connection leave the writes theirs', async () => {
   const gateway = openGateway();
-  await gateway.everything();
+  await gateway.connect();
   const scan = { tenant: 't', storageName: 'k', limit: 1, bytes: 1_000, reverse: false };
   const reads = Array.from({ length: 20 }, (_, n) => [
     gateway.read(`k${n}`),
@@ -142,6 +154,9 @@ test('a write that waits for a lock on the last connection holds up no other cal
   const client = new pg.Client(cluster.replicas[0].url);
   await client.connect();
   try {
+    // The write must outwait a slow machine.
+    await gateway.write();
+    await gateway.replica.shared.openSlots[0].connection.runScript('set lock_timeout = 0');
     await client.query(`begin; select from cells where key = 'a' for update`);
     const writing = gateway.write();
     await eventually(async () =>
@@ -155,7 +170,7 @@ test('a write that waits for a lock on the last connection holds up no other cal
   }
 });
 
-test('load is served on the last connection if the database accepts no other', async () => {
+test('load is served on the last connection if the database accepts no other, even after an error', async () => {
   const gateway = openGateway();
   await idleUntil(gateway, 1);
   const database = new URL(cluster.replicas[0].url).pathname.slice(1);
@@ -163,8 +178,14 @@ test('load is served on the last connection if the database accepts no other', a
   await admin.connect();
   try {
     await admin.query(`alter database "${database}" allow_connections false`);
-    for (let round = 0; round < 3; round++)
+    for (let round = 0; round < 3; round++) {
       await expect(Promise.all([gateway.load(), gateway.everything()])).resolves.toBeDefined();
+      const failing = { statement: { name: 'failing', text: 'select 1 / 0' }, writes: false };
+      const { deadlineMs } = gateway.inTime();
+      await expect(gateway.replica.identityStore.run(failing, [], deadlineMs)).rejects.toThrow(
+        'division by zero',
+      );
+    }
   } finally {
     await admin.query(`alter database "${database}" allow_connections true`);
     await admin.end();
@@ -190,9 +211,6 @@ test('a session that began while the database was read-only is not lent to write
     query(`begin read write; alter database "${database}" ${change}; commit`);
   const gateway = openGateway();
   await gateway.write();
-  // The write's notification follows it, and may open another session.
-  const notified = `select from ${sessions} and state = 'idle' and query like '%pg_notify%'`;
-  await eventually(async () => expect(await query(notified)).toHaveLength(1));
   await query(`select pg_terminate_backend(pid) from ${sessions}`);
   await eventually(async () => expect(gateway.replica.shared.openSlots).toEqual([]));
   await alter('set default_transaction_read_only = on');

@@ -2,7 +2,7 @@ import type { Cancel } from '../../../../base/runtime/clock.ts';
 import { readMeterOf } from '../../read-meter.ts';
 import { ReadOnlyError, ReplicaError, responseDropped, StaleTopologyError } from '../../replica.ts';
 import { connect, type Connection, NotMigratedError } from '../connection/connection.ts';
-import { toReplicaError } from '../connection/errors.ts';
+import { sqlStateOf, toReplicaError } from '../connection/errors.ts';
 import { FairQueue } from './fair-queue.ts';
 import type { BatcherOptions } from './batcher-options.ts';
 import {
@@ -243,6 +243,7 @@ export class Batcher {
       const rows = await runBatch(connection, kind, calls, metered.onRow);
       const elapsedMs = clock.monotonicMs() - slot.sentMs;
       this.#shared.observe(elapsedMs);
+      this.#shared.onResponse(connection);
       // A distant replica's calls wait because of pacing, which is no sign of overload.
       if (this.#pacing) this.#pacing.observe(elapsedMs);
       else reportBacklog(batch, slot.sentMs, this.#options);
@@ -262,6 +263,7 @@ export class Batcher {
       if (kind.locksRow) this.#options.onWritten(batch);
     } catch (error) {
       this.#fail(slot, batch, toReplicaError(error, kind.writes));
+      if (sqlStateOf(error) !== undefined) this.#shared.onResponse(connection);
     } finally {
       metered.release();
       vacate(slot);
@@ -347,6 +349,7 @@ export class Batcher {
 
   /** Rejects the queued calls if no connection is open, so that they do not wait for their deadlines. */
   #rejectQueued(error: ReplicaError): void {
+    if (!(error instanceof ReadOnlyError)) this.#shared.onOpenFailed();
     if (this.#hasConnection) return;
     for (const pending of this.#queue.drain()) rejectCall(pending, error);
   }

@@ -41,6 +41,10 @@ export class SharedConnections {
   readonly #waiting = new Set<Sharer>();
   /** The connections that any batcher may use. */
   #shareable = new WeakSet<Connection>();
+  /** The connections that were shareable when they opened. */
+  readonly #verified = new WeakSet<Connection>();
+  /** The connections on which the server has responded since `stopSharing`. */
+  #responsive = new WeakSet<Connection>();
   readonly #openedMs = new WeakMap<Connection, number>();
   #window = { startMs: -Infinity, calls: 0 };
   #busyMs = -Infinity;
@@ -89,7 +93,7 @@ export class SharedConnections {
     return nowMs - this.#busyMs < idleTimeoutMs;
   }
 
-  /** Reports whether to open a connection for calls that found none free. Under light load, they first wait a moment. */
+  /** Reports whether to open a connection for calls that found none free. Under light load, they first wait briefly. */
   needsAnother(calls: Iterable<PendingCall>, nowMs: number): boolean {
     if (this.isBusy(nowMs) || this.size === 0) return true;
     for (const call of calls) {
@@ -102,7 +106,10 @@ export class SharedConnections {
 
   /** The control lane does not verify its database. A session that began read-only stays so. */
   onOpened(connection: Connection, lane: Lane): void {
-    if (lane !== 'control' && !connection.isReadOnly) this.#shareable.add(connection);
+    if (lane !== 'control' && !connection.isReadOnly) {
+      this.#verified.add(connection);
+      this.#shareable.add(connection);
+    }
     this.#openedMs.set(connection, this.#clock.monotonicMs());
     this.#scheduleSweep();
   }
@@ -117,7 +124,19 @@ export class SharedConnections {
   /** Whatever made one connection fail may affect all that are open now, so each stays with its batcher. */
   stopSharing(): void {
     this.#shareable = new WeakSet();
+    this.#responsive = new WeakSet();
     this.wakeWaiting();
+  }
+
+  onResponse(connection: Connection): void {
+    this.#responsive.add(connection);
+  }
+
+  /** A full database or pooler accepts no new connection, so the batchers must share those that still work. */
+  onOpenFailed(): void {
+    for (const { connection } of this.openSlots)
+      if (connection && this.#verified.has(connection) && this.#responsive.has(connection))
+        this.#shareable.add(connection);
   }
 
   wakeWaiting(): void {
@@ -177,7 +196,9 @@ export class SharedConnections {
     const isBusy = this.isBusy(nowMs);
     const neededMs = ({ connection, sentMs }: Slot): number =>
       isBusy || !connection ? sentMs : (this.#openedMs.get(connection) ?? sentMs);
-    const rankOf = (slot: Slot): number => Number(!this.#isShareable(slot));
+    const rankOf = (slot: Slot): number =>
+      Number(!this.#isShareable(slot)) +
+      Number(!(slot.connection && this.#verified.has(slot.connection)));
     const slots = this.openSlots.toSorted(
       (a, b) => rankOf(a) - rankOf(b) || neededMs(b) - neededMs(a),
     );
