@@ -3,7 +3,7 @@ import { systemClock as clock } from '../../src/base/runtime/clock.ts';
 import { deadlineIn } from '../../src/base/runtime/deadline.ts';
 import { postgresLogScanner } from '../../src/replication/replica/postgres/changes/log-scanner.ts';
 import { startTestCluster } from '../support/cluster.ts';
-import { openReplica } from '../support/store.ts';
+import { eventually, openReplica } from '../support/store.ts';
 
 const hourMs = 3_600_000;
 const keyspaces = [{ tenant: 't', storageName: 'wanted' }];
@@ -18,11 +18,13 @@ const log = (first, last, hoursAgo) =>
 const evens = (first, last) =>
   Array.from({ length: (last - first) / 2 + 1 }, (_, index) => first + 2 * index);
 
-async function cut() {
-  const options = deadlineIn(clock, 20_000);
-  const barrier = await replica.openBarrier({ ...options, maintenanceWaitMs: 5_000 });
-  return barrier.hold(options).finally(() => barrier.close());
-}
+/** A replica ends a barrier within a second, which a busy machine can miss. */
+const cut = () =>
+  eventually(async () => {
+    const options = deadlineIn(clock, 20_000);
+    const barrier = await replica.openBarrier({ ...options, maintenanceWaitMs: 5_000 });
+    return barrier.hold(options).finally(() => barrier.close());
+  });
 
 async function scan(window, stepRows) {
   const scanner = postgresLogScanner({

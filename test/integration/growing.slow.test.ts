@@ -141,7 +141,12 @@ test("a cluster grows from 3 to 6 and a model is hashed, while two users' pages 
   expect(await holders('Note')).toBe(3);
   expect(await holders('Task')).toBeGreaterThan(3);
 
-  await whileWriting(() => push(sdl('(partitioner: CONSISTENT_HASH)')));
+  await whileWriting(async () => {
+    await push(sdl('(partitioner: CONSISTENT_HASH)'));
+    // Each replica gets about half of the notes, so one could have none of only a few.
+    const notes = expected.filter((_, index) => lists[index].model === 'Note');
+    await eventually(async () => expect(notes.flatMap(Object.keys).length).toBeGreaterThan(24));
+  });
   expect(await holders('Note')).toBe(6);
   expect(pages.flatMap(({ errors }) => errors)).toEqual([]);
 }, 300_000);

@@ -17,13 +17,15 @@ afterAll(() => cluster.stop());
 test('NOTIFY has only hashes of the keys, and is sent at most once per batch', async () => {
   // NOTIFY payloads are limited to 8,000 bytes, so these values could not be sent as payloads.
   const [first] = cluster.replicas;
-  const listener = new pg.Client({ connectionString: first!.url });
+  const listener = new pg.Client({ connectionString: first!.url, application_name: feedName });
   await listener.connect();
   const heard: (string | undefined)[] = [];
   listener.on('notification', ({ payload }) => heard.push(payload));
   await listener.query('listen quorate_changes');
-  const replica = openReplica(first!);
-  const options = { deadlineMs: systemClock.monotonicMs() + 20_000 };
+  // The clock stands still, because a notification that waits a second for a connection is dropped.
+  const startMs = systemClock.monotonicMs();
+  const replica = openReplica(first!, { clock: { ...systemClock, monotonicMs: () => startMs } });
+  const options = { deadlineMs: startMs + 20_000 };
   try {
     await replica.ping(options);
     const count = 200;
@@ -48,6 +50,8 @@ test('NOTIFY has only hashes of the keys, and is sent at most once per batch', a
     expect(heard.length).toBeLessThanOrEqual(found!.batches);
   } finally {
     await replica.close();
+    // The session can outlast its client, and the next test counts the listeners.
+    await listener.query(`set application_name = ''`);
     await listener.end();
   }
 });

@@ -9,7 +9,7 @@ import type { HintSettings } from '../../src/replication/repair/hints/hint-setti
 import { emptyCell } from '../../src/replication/causality/cell.ts';
 import { migrate } from '../../src/replication/replica/postgres/migrate.ts';
 import { PostgresReplica } from '../../src/replication/replica/postgres/postgres-replica.ts';
-import { systemClock } from '../../src/base/runtime/clock.ts';
+import { systemClock, type Clock } from '../../src/base/runtime/clock.ts';
 import { silentLog, type Log } from '../../src/base/runtime/log.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { systemRandom } from '../../src/base/runtime/random.ts';
@@ -60,13 +60,14 @@ export function openReplica(
     connectMs = generousTimeouts.connectMs,
     writeConnections = 2,
     log = silentLog,
-  }: { connectMs?: number; writeConnections?: number; log?: Log } = {},
+    clock = systemClock,
+  }: { connectMs?: number; writeConnections?: number; log?: Log; clock?: Clock } = {},
 ): PostgresReplica {
   return new PostgresReplica({
     id,
     zone,
     url,
-    clock: systemClock,
+    clock,
     log,
     metrics: createMetrics(),
     connectMs,
