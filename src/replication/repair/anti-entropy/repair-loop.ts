@@ -8,7 +8,13 @@ import type { Random } from '../../../base/runtime/random.ts';
 import { inSlice } from '../../../base/runtime/time-slices.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import { stepCount, type RepairKeyspace } from './repair-keyspace.ts';
-import { agreedSummary, bystandersWithRows, takeSurvey, type Survey } from './survey.ts';
+import {
+  agreedSummary,
+  bystandersWithRows,
+  mayHoldRows,
+  takeSurvey,
+  type Survey,
+} from './survey.ts';
 import type { TombstoneReaper } from './tombstone-reaper.ts';
 
 export interface RepairLoopDeps {
@@ -26,6 +32,8 @@ export interface RepairLoopDeps {
 }
 
 const callTimeoutMs = 5_000;
+/** Keeps an unreachable replica from delaying shutdown. */
+const releaseTimeoutMs = 500;
 /** Bounds on the lease, which is how long a stalled pass blocks other gateways. */
 const maxLeaseMs = 120_000;
 const minLeaseMs = 2_000;
@@ -99,6 +107,8 @@ export class RepairLoop {
       await lease.release();
       throw error;
     });
+    // Another gateway takes over a round that was cut short.
+    if (this.#stopped) await lease.release(releaseTimeoutMs);
   }
 
   #schedule(): void {
@@ -113,7 +123,7 @@ export class RepairLoop {
   }
 
   async #repairIfDue(listed: RepairKeyspace, survey: Survey): Promise<void> {
-    const { clock, owner, everyMs, antiEntropy, reaper } = this.#deps;
+    const { clock, owner, everyMs, antiEntropy, reaper, members } = this.#deps;
     // A move of any keyspace fences the epoch in which the round began.
     const keyspace = listed.latest?.() ?? listed;
     const bystanders = await inSlice(clock, () => bystandersWithRows(survey, keyspace));
@@ -131,9 +141,12 @@ export class RepairLoop {
     if (!grant) return;
     const { replica, value: from } = grant;
     let reached = from;
+    // A member that is not searched may hold a misplaced value, which would outlive its tombstone.
+    const suspects = members().filter((member) => mayHoldRows(survey, keyspace, member));
+    const searched = suspects.filter(({ votes }) => votes);
     const summary = await antiEntropy.pass(keyspace, {
       from,
-      bystanders,
+      bystanders: searched,
       share: dutyCycle,
       skipJoiningReplicas: true,
       // Each checkpoint also renews the lease, so a pass that stalls loses it.
@@ -145,6 +158,7 @@ export class RepairLoop {
         return isHeld && !this.#stopped;
       },
     });
-    if (reached === steps && from === 0 && summary.failed === 0) await reaper.reap(keyspace);
+    const isComplete = reached === steps && from === 0 && searched.length === suspects.length;
+    if (isComplete && summary.failed === 0) await reaper.reap(keyspace);
   }
 }

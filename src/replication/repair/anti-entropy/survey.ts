@@ -57,14 +57,17 @@ export function agreedSummary(
 
 /** Returns the surveyed members that are no primary of the keyspace, and yet may hold rows of it. */
 export function bystandersWithRows(survey: Survey, keyspace: RepairKeyspace): readonly Replica[] {
-  const mayHoldRows = ({ id }: Replica): boolean => {
-    const report = survey.get(id);
-    return report ? (report.get(nameOf(keyspace)) ?? empty).digest !== '' : survey.has(id);
-  };
   const holders = new Set(primariesByPartition(keyspace).flat());
   return (keyspace.voters?.() ?? []).filter(
-    (member) => !holders.has(member) && mayHoldRows(member),
+    (member) =>
+      !holders.has(member) && survey.has(member.id) && mayHoldRows(survey, keyspace, member),
   );
+}
+
+/** Returns false only if the survey shows that the replica holds no row of the keyspace. */
+export function mayHoldRows(survey: Survey, keyspace: RepairKeyspace, { id }: Replica): boolean {
+  const report = survey.get(id);
+  return !report || (report.get(nameOf(keyspace)) ?? empty).digest !== '';
 }
 
 function primariesByPartition(keyspace: RepairKeyspace): readonly (readonly Replica[])[] {
