@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { ScanDuty } from '../../src/replication/gossip/scan-duty.ts';
+import { repeatOnDuty, ScanDuty } from '../../src/replication/gossip/scan-duty.ts';
+import { refIn } from '../../src/replication/repair/anti-entropy/repair-keyspace.ts';
 import { Incarnations } from '../../src/replication/repair/identity/incarnations.ts';
 import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
 import { silentLog } from '../../src/base/runtime/log.ts';
@@ -105,6 +106,71 @@ describe('a round of anti-entropy', () => {
     holdersOf(cluster, 'a')[0].summarizeKeyspaces = () => Promise.reject(new Error('too slow'));
     expect(named(await roundOf(cluster), 'bucketDigests').length).toBeGreaterThan(0);
   });
+
+  /** Deletes a key of the first partition, whose old value is on a member that is not its primary. */
+  async function withMisplacedValue(partitioner) {
+    const cluster = await new CountedCluster({ ...options, repair }).settle();
+    const [gateway] = cluster.gateways;
+    await cluster.run(gateway.store.createKeyspace(acme, 'm0', { partitioner }));
+    const keyspaces = await cluster.run(gateway.repair.keyspaces());
+    const keyspace = keyspaces.find(({ tenant }) => tenant === 'acme');
+    const keys = Array.from({ length: 200 }, (_, nth) => `k${nth}`);
+    const key = keys.find((one) => keyspace.partitionOf(one) === 0);
+    await put(cluster, gateway, key, {}, 'ALL');
+    const holders = holdersOf(cluster, key);
+    const fallback = cluster.replicas.find((replica) => !holders.includes(replica));
+    const [ref, inTime] = [refIn(keyspace, key), { deadlineMs: Infinity }];
+    const { cell } = await cluster.run(holders[0].read(ref, inTime));
+    await cluster.run(fallback.swap(ref, { expected: 0n, next: cell }, inTime));
+    await cluster.run(gateway.store.delete(acme, { keyspace: 'm0', key }, { level: 'ALL' }));
+    await cluster.clock.advance(3_000);
+    const valuesAfterRounds = async () => {
+      for (let nth = 0; nth < 3; nth += 1) await roundOf(cluster);
+      await cluster.clock.advance(5_000);
+      const stored = await cluster.run(Promise.all(holders.map((one) => one.read(ref, inTime))));
+      return stored.flatMap((one) => one.cell.siblings).filter(({ value }) => value !== null);
+    };
+    return { cluster, gateway, fallback, valuesAfterRounds };
+  }
+
+  test('keeps a tombstone until it has searched the holders of other partitions', async () => {
+    const { valuesAfterRounds } = await withMisplacedValue('CONSISTENT_HASH');
+    expect(await valuesAfterRounds()).toEqual([]);
+  });
+
+  test.each(['summarizeKeyspaces', 'bucketDigests'])(
+    'keeps a tombstone for a member that is down until the call of %s',
+    async (method) => {
+      const { cluster, gateway, fallback, valuesAfterRounds } = await withMisplacedValue('RANGE');
+      gateway.cut.add(fallback.id);
+      await cluster.clock.advance(5_000);
+      for (const replica of cluster.replicas) {
+        const call = replica[method].bind(replica);
+        replica[method] = async (request, callOptions) => {
+          if ((request.tenant ?? 'acme') === 'acme' && gateway.cut.size > 0) {
+            gateway.cut.clear();
+            await cluster.clock.sleep(2_000);
+          }
+          return call(request, callOptions);
+        };
+      }
+      expect(await valuesAfterRounds()).toEqual([]);
+    },
+  );
+
+  test('is taken over within the interval if its gateway stops', async () => {
+    const cluster = await withTenant({ repair: { antiEntropyEveryMs: 20_000 } });
+    const [replica] = cluster.replicas;
+    const summarize = replica.summarizeKeyspaces.bind(replica);
+    let surveys = 0;
+    replica.summarizeKeyspaces = (...args) => {
+      if ((surveys += 1) === 1) void cluster.calls.at(-1).gateway.repair.loop.stop();
+      return summarize(...args);
+    };
+    while (surveys === 0) await cluster.clock.advance(500);
+    await cluster.clock.advance(15_000);
+    expect(surveys).toBe(2);
+  });
 });
 
 describe('the gateway on duty', () => {
@@ -125,6 +191,34 @@ describe('the gateway on duty', () => {
     expect(await isExpiryReported(cluster, living[0], 1_000)).toBe(true);
     await cluster.settle();
     expect(onDuty({ gateways: living })).toHaveLength(1);
+  });
+
+  test('is replaced within two seconds of the start of its shutdown, however long that takes', async () => {
+    const cluster = await withTenant();
+    const [first] = onDuty(cluster);
+    first.intents.idle = () => new Promise(() => undefined);
+    void first.close();
+    await cluster.clock.advance(2_000);
+    const others = cluster.gateways.filter((gateway) => gateway !== first);
+    expect(onDuty({ gateways: others })).toHaveLength(1);
+  });
+
+  test('leaves no gap if it drains for two seconds', async () => {
+    const cluster = await withTenant();
+    const [first] = onDuty(cluster);
+    first.topology.handOverDuty();
+    await cluster.clock.advance(2_000);
+    expect(onDuty(cluster)).toHaveLength(2);
+  });
+
+  test('may never live until a rare sweep, so the others take a few turns', async () => {
+    const clock = new ManualClock();
+    const loop = { clock, log: silentLog, name: 'sweep', everyMs: 1_000 };
+    const sweeps = [0, 0];
+    for (const nth of [0, 1])
+      repeatOnDuty({ ...loop, duty: { isOnDuty: nth === 0 } }, async () => void (sweeps[nth] += 1));
+    await clock.advance(24_000);
+    expect(sweeps).toEqual([24, 2]);
   });
 
   test.each([

@@ -53,6 +53,8 @@ export interface GatewayCore {
    */
   start(): Promise<void>;
   unavailableReplicas(): readonly UnavailableReplica[];
+  /** Called when shutdown begins, so that another gateway is on duty by the time this one stops scanning. */
+  handOverDuty(): void;
   /** Stops background work and closes the replicas. */
   close(): Promise<void>;
 }
@@ -112,6 +114,7 @@ export async function openCore(
       bootstrapping = await bootstrap(assembled, services.tenants, config);
     },
     unavailableReplicas: () => unavailableReplicas(assembled),
+    handOverDuty: () => assembled.topology?.handOverDuty(),
     async close() {
       bootstrapping?.stop();
       await components.close();

@@ -44,6 +44,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     () => createGatewayServer(deps),
   );
   const drain = async (): Promise<void> => {
+    core.handOverDuty();
     const forceCloseAfterMs = config.shutdown.notReadyMs + drainTimeoutMs(config);
     const cancelForceClose = clock.after(forceCloseAfterMs, () => server.forceClose());
     await server.drain();

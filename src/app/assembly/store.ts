@@ -189,6 +189,7 @@ function assembleWithTime(time: ClusterTime, options: StoreOptions): AssembledSt
     topology,
     ...membershipMethods(cluster, { guard: createGuard(options), watchers: [watch, time.guard] }),
     async close() {
+      topology?.handOverDuty();
       indexBuilder.stop();
       service.sweeper.stop();
       await withTimeout(clock, service.intents.idle(), drainTimeoutMs);

@@ -63,6 +63,8 @@ export interface AssembledTopology {
   readonly partitioners: PartitionerChanges;
   readonly gossip: Gossip;
   readonly administration: TopologyAdministration | undefined;
+  /** See `GatewayRegistry`. */
+  handOverDuty(): void;
   /** Announces this gateway's shutdown and releases its mover lease. */
   leave(): Promise<void>;
   readonly loops: readonly Loop[];
@@ -132,6 +134,7 @@ export function assembleTopology(deps: Deps, components: Components): AssembledT
     partitioners,
     gossip,
     administration: admin?.administration,
+    handOverDuty: () => void admin?.registry.handOverDuty(),
     leave,
     loops,
   };

@@ -59,6 +59,7 @@ async function start(input: QuorateConfig, cleanup: Cleanup): Promise<Quorate> {
   defer(() => drain(endpoint, gate, { config, log }));
   await core.start();
   defer(() => systemClock.sleep(config.shutdown.notReadyMs));
+  defer(() => core.handOverDuty());
   const storeFor = (tenant: string): QuorateStore => gate.guard(createTenantStore(deps, tenant));
   let store: QuorateStore | undefined;
   return {

@@ -41,7 +41,10 @@ const entrySchema = z.object({
   atMs: z.number(),
   /** Absent in versions that exchange range load through system records. */
   gossipsLoad: z.boolean().optional(),
-  /** The gateway's `Standing`, with the named replicas that it does not reach. Absent in versions that always scan. */
+  /**
+   * The gateway's `Standing`, with the named replicas that it does not reach. Absent during shutdown, and in versions
+   * that always scan.
+   */
   scans: z
     .object({ lacks: z.array(z.string()), level: z.number(), isActive: z.boolean() })
     .optional(),
@@ -60,6 +63,7 @@ const publishEveryMs = 2_000;
 export class GatewayRegistry {
   readonly #deps: GatewayRegistryDeps;
   #isAlone = false;
+  #isLeaving = false;
 
   constructor(deps: GatewayRegistryDeps) {
     this.#deps = deps;
@@ -90,6 +94,13 @@ export class GatewayRegistry {
     return peers.flatMap(({ gatewayId, value }) => (value.gossipsLoad ? [] : [gatewayId]));
   }
 
+  /** Tells the peers to stop relying on this gateway's scans, which continue until it closes. Never rejects. */
+  async handOverDuty(): Promise<void> {
+    if (this.#isLeaving) return;
+    this.#isLeaving = true;
+    await this.#publish(this.#ownEntry());
+  }
+
   /** Announces this gateway's shutdown. Earlier versions signal that with an empty replica list. */
   async leave(): Promise<void> {
     await Promise.all([
@@ -113,7 +124,7 @@ export class GatewayRegistry {
       level: Math.max(0, ...members.map(({ identityStore }) => minLevelOf(identityStore))),
       isActive: staysActive(trustMs.active),
     };
-    const entry = { ...this.#ownEntry(), scans: own };
+    const entry = { ...this.#ownEntry(), ...(!this.#isLeaving && { scans: own }) };
     const view = await gossip.exchange(topicOnFewTables, { publish: [[key, entry]], read: [key] });
     this.#isAlone = view?.peers === 0;
     const peers = (view?.reports ?? []).flatMap(({ gatewayId: id, value }) =>

@@ -40,7 +40,7 @@ export class RecordPoll {
     return round?.replies.every(({ reply }) => reply?.[0]?.digest === digest) === true;
   }
 
-  /** A quorum avoids suspect, far and spare replicas, and an idle gateway may have no other call that shows their state. */
+  /** A quorum avoids suspect, far and spare replicas, and an idle gateway may make no other call to them. */
   probeSilent({ ref }: PlacedKey): void {
     const options = { ...deadlineIn(this.#deps.clock, probeTimeoutMs), forRepair: true } as const;
     for (const replica of this.#cluster.replicas)

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/runtime/clock.ts';
+import { repeat, type Loop, type LoopOptions } from '../../base/runtime/loop.ts';
 
 /** What a gateway could scan for the others. */
 export interface Standing {
@@ -47,6 +48,24 @@ export class ScanDuty {
     const ages = peers.filter((peer) => outranks(peer, own)).map(({ ageMs }) => Math.max(0, ageMs));
     this.#relievedUntilMs = nowMs + forMs - Math.min(...ages);
   }
+}
+
+/** A gateway that is off duty runs one in this many of its rare sweeps. */
+const offDutyTurns = 12;
+
+/**
+ * Repeats a sweep whose interval is minutes long. The duty may pass among processes that never live that long, so the
+ * other gateways sweep too, but less often.
+ */
+export function repeatOnDuty(
+  options: LoopOptions & { readonly duty: Pick<ScanDuty, 'isOnDuty'> },
+  sweep: () => Promise<void>,
+): Loop {
+  let skipped = 0;
+  return repeat(options, async () => {
+    skipped = options.duty.isOnDuty ? 0 : (skipped + 1) % offDutyTurns;
+    if (skipped === 0) await sweep();
+  });
 }
 
 /** A strict partial order, so some gateway is outranked by none. */

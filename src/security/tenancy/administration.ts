@@ -7,7 +7,8 @@ import type { SchemaDirectory } from '../../data/schemas/pushes/schema-directory
 import type { Store } from '../../data/service/store.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import type { Log } from '../../base/runtime/log.ts';
-import { repeat, type Loop } from '../../base/runtime/loop.ts';
+import type { Loop } from '../../base/runtime/loop.ts';
+import { repeatOnDuty } from '../../replication/gossip/scan-duty.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import { ApiKeys, type ApiKey, type NewApiKey } from './api-keys.ts';
 import { tenantNameOf, type Principal } from './principal.ts';
@@ -147,9 +148,8 @@ export class TenantAdministration {
   /** Periodically resumes interrupted drops. */
   startSweeping(duty: { readonly isOnDuty: boolean }): Loop {
     const { clock, log } = this.#deps;
-    return repeat({ clock, log, name: 'dropped tenants', everyMs: sweepEveryMs }, async () => {
-      if (duty.isOnDuty) await this.sweep();
-    });
+    const options = { clock, log, duty, name: 'dropped tenants', everyMs: sweepEveryMs };
+    return repeatOnDuty(options, () => this.sweep());
   }
 
   async sweep(): Promise<void> {

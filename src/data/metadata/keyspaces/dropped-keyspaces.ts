@@ -1,8 +1,8 @@
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { Log } from '../../../base/runtime/log.ts';
-import { repeat, type Loop } from '../../../base/runtime/loop.ts';
-import type { ScanDuty } from '../../../replication/gossip/scan-duty.ts';
+import type { Loop } from '../../../base/runtime/loop.ts';
+import { repeatOnDuty, type ScanDuty } from '../../../replication/gossip/scan-duty.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { keyspaceOf, type DroppedGeneration, type KeyspaceRecord } from './keyspace-record.ts';
 import type { Records } from '../system/system-records.ts';
@@ -49,10 +49,8 @@ export class DroppedKeyspaces {
   /** Starts periodic sweeps. Deletion is idempotent, so several gateways may sweep concurrently. */
   start(): Loop {
     const { clock, log, duty } = this.#deps;
-    const options = { clock, log, name: 'dropped keyspaces', everyMs: sweepEveryMs };
-    return repeat(options, async () => {
-      if (duty.isOnDuty) await this.sweep();
-    });
+    const options = { clock, log, duty, name: 'dropped keyspaces', everyMs: sweepEveryMs };
+    return repeatOnDuty(options, () => this.sweep());
   }
 
   /** Sweeps every leftover that is due. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT if the directory cannot be read. */

@@ -12,7 +12,7 @@ import type { UnfinishedPush } from './unfinished-pushes.ts';
 
 type PushJob = UnfinishedPush & Job;
 
-/** Resumes the pushes that no gateway is working on. The gateway on duty looks for them, and the push lease guards the work. */
+/** Resumes the pushes that no gateway is working on. The gateway on duty looks for them, and a lease guards each. */
 export class PushFinisher implements JobKind<PushJob> {
   readonly name = 'SCHEMA_PUSH';
   readonly everyMs = 2_000;

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import { range, type RangePage } from '../../../replication/coordinator/range/range.ts';
+import { repeatOnDuty } from '../../../replication/gossip/scan-duty.ts';
 import {
   keyAfter,
   prefixBounds,
@@ -8,7 +9,7 @@ import {
 } from '../../../replication/placement/key-bounds.ts';
 import { featureLevels, minLevelOf } from '../../../replication/replica/gateway-level.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
-import { repeat, type Loop } from '../../../base/runtime/loop.ts';
+import type { Loop } from '../../../base/runtime/loop.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import { isEnforced } from '../../metadata/indexes/catalog-changes.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
@@ -49,9 +50,10 @@ export class ClaimCleaner {
   start(): void {
     const { coordinator, cluster } = this.#deps;
     const { clock, log, duty } = coordinator;
-    this.#loop = repeat({ clock, log, name: 'claim cleanup', everyMs: sweepEveryMs }, async () => {
+    const options = { clock, log, duty, name: 'claim cleanup', everyMs: sweepEveryMs };
+    this.#loop = repeatOnDuty(options, async () => {
       const levels = cluster.members.map(({ identityStore }) => minLevelOf(identityStore));
-      if (duty.isOnDuty && Math.max(...levels) >= featureLevels.transactions) this.wake();
+      if (Math.max(...levels) >= featureLevels.transactions) this.wake();
     });
   }
 

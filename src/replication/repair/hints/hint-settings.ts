@@ -14,7 +14,7 @@ export interface HintSettings {
   readonly maxBytes: number;
   /** Maximum delivery rate per gateway, over all targets. */
   readonly replayPerSecond: number;
-  /** Interval between polls of the holders while there may be hints. A recovering replica triggers an immediate poll. */
+  /** Interval between polls of the holders while there may be hints. A recovering replica causes one at once. */
   readonly pollIntervalMs: number;
   /** Time that a gateway has to deliver claimed hints before another gateway may claim them. */
   readonly claimMs: number;

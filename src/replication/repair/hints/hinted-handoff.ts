@@ -38,8 +38,9 @@ const maxExpiredPerCall = 1_000;
 /**
  * Delivers stored hints to replicas that have recovered.
  *
- * Every gateway that knows of hints runs this. They share the work by claiming hints, which other gateways skip until the claim expires.
- * Each gateway is limited to `replayPerSecond`, so the backlog does not overload a recovering replica.
+ * Every gateway that knows of hints runs this. They share the work by claiming hints, which other gateways skip until
+ * the claim expires. Each gateway is limited to `replayPerSecond`, so the backlog does not overload a recovering
+ * replica.
  */
 export class HintedHandoff {
   readonly #deps: HandoffDeps;

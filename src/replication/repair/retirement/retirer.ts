@@ -50,7 +50,7 @@ const forwardGraceMs = 2_500;
 /** Average time to back off when another gateway is doing the same work. */
 const yieldMs = 2_000;
 const minDelayMs = 20;
-/** In intervals of the loop: the time between two checks for work, and for how long passes follow one that finds any. */
+/** In intervals of the loop: the time between two checks for work, and how long passes follow one that finds any. */
 const checkIntervals = { quiet: 2.5, busy: 10 };
 
 /**
@@ -111,7 +111,7 @@ export class Retirer {
     return this.#retire(retirable.flat());
   }
 
-  /** Looks ahead to the cells that become due before the next check, so that checking less often delays none of them. */
+  /** Looks ahead to the cells that become due before the next check, so that rarer checks delay none of them. */
   async #checkForWork(everyMs: number): Promise<boolean> {
     const { clock, replicas } = this.#deps;
     const startMs = clock.monotonicMs();

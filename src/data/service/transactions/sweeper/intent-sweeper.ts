@@ -40,8 +40,9 @@ const bytesPerKey = 4_194_304;
 /**
  * Finishes the intents that dead gateways left, so that feeds and indexes do not wait for the next writer.
  *
- * The gateway on duty lists the intents. There may be several, and only the one with the lease works on them. The lease is held only while there is
- * work, so an idle cluster writes nothing. Each pass visits every intent, so a stuck one cannot starve the others.
+ * The gateway on duty lists the intents. There may be several, and only the one with the lease works on them. The
+ * lease is held only while there is work, so an idle cluster writes nothing. Each pass visits every intent, so a stuck
+ * one cannot starve the others.
  */
 export class IntentSweeper {
   readonly #deps: SweeperDeps;

@@ -8,8 +8,8 @@ export const feedName = 'quorate feed';
 export const quietFeedName = 'quorate feed, not to be woken';
 
 /**
- * Notifies log readers on every gateway with the payload $2 and, if $1 is true, reports whether there are any. It runs after the batch
- * commits, because NOTIFY inside a transaction serializes all commits.
+ * Notifies log readers on every gateway with the payload $2 and, if $1 is true, reports whether there are any. It
+ * runs after the batch commits, because NOTIFY inside a transaction serializes all commits.
  */
 const wakeListeners: Statement = {
   name: 'quorate_wake',

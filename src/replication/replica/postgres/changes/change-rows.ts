@@ -49,8 +49,8 @@ export function rangeColumns(ranges: readonly KeyRange[]): unknown[] {
 }
 
 /**
- * Returns the starts and ends of the ranges' union, in order. Each bound has its tenant and keyspace in front, separated
- * by U+0001, which no name contains.
+ * Returns the starts and ends of the ranges' union, in order. Each bound has its tenant and keyspace in front,
+ * separated by U+0001, which no name contains.
  */
 export const rangeBounds = memoize((ranges: readonly KeyRange[]): readonly string[] => {
   const spans = ranges.map(({ tenant, storageName, from, to }) => {

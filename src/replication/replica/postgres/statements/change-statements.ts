@@ -13,8 +13,9 @@ const inRanges = `exists (
 
 /**
  * Matches rows of the keyspaces ($2, $3) whose token passes the Bloom filter $4, and rows in the ranges $1, which it
- * finds by a binary search (see `rangeBounds`). The bit test comes first, because it is cheap and rejects most rows. See
- * `recentChangesOfKeys` for `is true`. With `= 1`, the planner would expect few rows, and sort the window for each page.
+ * finds by a binary search (see `rangeBounds`). The bit test comes first, because it is cheap and rejects most rows.
+ * See `recentChangesOfKeys` for `is true`. With `= 1`, the planner would expect few rows, and sort the window for each
+ * page.
  */
 const isSubscribed = `(
         coalesce(get_bit($4::bytea, c.token & (octet_length($4::bytea) * 8 - 1)), 1) = 1

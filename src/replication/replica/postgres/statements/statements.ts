@@ -5,7 +5,7 @@ import { keyColumns, batchInput, parameterAfter, matchesCall } from './batch-inp
 export interface Statement {
   readonly name: string;
   readonly text: string;
-  /** Set for a quick statement that works under the settings of every lane, so that a connection need not change them. */
+  /** Set for a quick statement that works under the settings of every lane, so that a connection can keep its own. */
   readonly suitsAnyLane?: true;
 }
 
