@@ -158,6 +158,16 @@ describe('a round of anti-entropy', () => {
     },
   );
 
+  test('keeps a tombstone if a member has more misplaced rows than a pass takes', async () => {
+    const { fallback, valuesAfterRounds } = await withMisplacedValue('RANGE');
+    const keyDigests = fallback.keyDigests.bind(fallback);
+    fallback.keyDigests = async () => {
+      fallback.keyDigests = keyDigests;
+      return { keys: [], exhausted: false };
+    };
+    expect(await valuesAfterRounds()).toEqual([]);
+  });
+
   test('is taken over within the interval if its gateway stops', async () => {
     const cluster = await withTenant({ repair: { antiEntropyEveryMs: 20_000 } });
     const [replica] = cluster.replicas;

@@ -207,6 +207,7 @@ export class AntiEntropy {
         tokens,
         tally,
         options: callOptions,
+        mustFindAll: (options.bystanders?.length ?? 0) > 0,
       });
     const differing: DifferingSlice[] = [];
     for (const [partition, replicas] of primaries) {

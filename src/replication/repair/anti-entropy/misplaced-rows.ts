@@ -34,6 +34,8 @@ export class MisplacedRows {
       readonly tokens: TokenRange;
       readonly tally: RepairTally;
       readonly options: () => CallOptions;
+      /** Makes it a failure that rows are left for a later pass. */
+      readonly mustFindAll?: boolean;
     },
   ): Promise<void> {
     const { keyspace, tally } = context;
@@ -60,13 +62,14 @@ export class MisplacedRows {
       tokens: TokenRange;
       options: () => CallOptions;
       partition: number;
+      mustFindAll?: boolean;
     },
   ): Promise<void> {
-    const { keyspace, tokens, options, partition } = args;
+    const { keyspace, tokens, options, partition, mustFindAll } = args;
     const [primary] = keyspace.primariesOf(partition);
     const { tokens: sliceTokens, ...scope } = partitionSlice(keyspace, partition, tokens);
     const request = { ...scope, tokens: [sliceTokens], after: undefined, limit: maxKeys };
-    const { keys } = await holder.keyDigests(request, options());
+    const { keys, exhausted } = await holder.keyDigests(request, options());
     let hinted = 0;
     for (const { key } of keys) {
       const ref = refIn(keyspace, key);
@@ -85,10 +88,14 @@ export class MisplacedRows {
       await holder.putHint(hint, options());
       hinted += 1;
     }
-    if (hinted === 0) return;
-    this.#deps.log.info(
-      { replica: holder.id, keyspace: keyspace.name, rows: hinted },
-      'found misplaced rows; stored hints to move them to their primaries',
-    );
+    if (hinted > 0)
+      this.#deps.log.info(
+        { replica: holder.id, keyspace: keyspace.name, rows: hinted },
+        'found misplaced rows; stored hints to move them to their primaries',
+      );
+    if (mustFindAll && !exhausted)
+      throw new Error(
+        `it holds at least ${maxKeys} rows that belong on other replicas; repeat the repair once its hints are delivered`,
+      );
   }
 }
