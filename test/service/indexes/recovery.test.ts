@@ -1,7 +1,8 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { startChange } from '../../../src/data/topology/record.ts';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import { me } from '../../support/bench.ts';
-import { clusterWith, keyOf, keysOwnedBy } from './build-support.ts';
+import { byOwner, clusterWith, keyOf, keysOwnedBy } from './build-support.ts';
 
 const settings = { conflicts: 'LAST_WRITE_WINS' };
 
@@ -181,6 +182,30 @@ describe('a move', () => {
     expect(reasons).toContain('r4 has not built the indexes of "tasks" yet');
     expect(joining.calls('copy')).toEqual([]);
     joining.all(undefined);
+    await queryUntilOver(cluster);
+    await cluster.expectVerified(2 * 3 * 31);
+  });
+
+  test('does not check the other keyspaces again while it waits for one', async () => {
+    const cluster = await indexed(30, options);
+    await cluster.fill(3, { keyspace: 'waiting' });
+    await cluster.create(byOwner, { keyspace: 'waiting' });
+    const { inner } = cluster.replicas[3];
+    const writeTerms = inner.writeTerms.bind(inner);
+    const refusing = jest
+      .spyOn(inner, 'writeTerms')
+      .mockImplementation((batch, ...rest) =>
+        batch.storageName === 'waiting'
+          ? Promise.reject(new ReplicaError('REFUSED', 'not now', false))
+          : writeTerms(batch, ...rest),
+      );
+    await moveTo(cluster, members(1, 2, 4));
+    await cluster.clock.advance(15_000);
+    const reads = jest.spyOn(inner, 'readIndexes');
+    await cluster.clock.advance(15_000);
+    const checked = reads.mock.calls.map(([{ storageName }]) => storageName);
+    expect([...new Set(checked)]).toEqual(['waiting']);
+    refusing.mockRestore();
     await queryUntilOver(cluster);
     await cluster.expectVerified(2 * 3 * 31);
   });

@@ -71,6 +71,7 @@ export class CatalogChecks {
   }
 }
 
-function historyOf({ id, incarnation }: GuardedReplica): string {
+/** Changes whenever the replica may have lost data. */
+export function historyOf({ id, incarnation }: GuardedReplica): string {
   return incarnation ?? id;
 }

@@ -10,7 +10,7 @@ import type { JobRunner } from '../jobs/job-runner.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { ClaimBuilder } from '../unique/claim-builder.ts';
 import type { ClaimCleaner } from '../unique/claim-cleaner.ts';
-import { CatalogChecks, maxConcurrentChecks } from './catalog-checks.ts';
+import { CatalogChecks, historyOf, maxConcurrentChecks } from './catalog-checks.ts';
 import { readBuildStatus } from './index-status.ts';
 import { KeyspaceBuild, type KeyspaceBuildDeps } from './keyspace-build.ts';
 
@@ -67,6 +67,8 @@ export class IndexBuilder {
   #loop: Loop | undefined;
   /** The incarnation of each member that was reachable at the last tick, by ID. */
   #reachable = new Map<string, string | undefined>();
+  /** The catalogs that these joining replicas have built. A move that is retried then continues with the others. */
+  #prepared = { replicas: '', catalogs: new Set<string>() };
   #lastSweepMs = -Infinity;
   #isStopped = false;
 
@@ -147,14 +149,20 @@ export class IndexBuilder {
   async prepareJoiningReplicas(): Promise<void> {
     const { cluster, directory, coordinator } = this.#deps;
     const { joining } = cluster;
+    const replicas = joining.map(historyOf).join();
+    if (replicas !== this.#prepared.replicas) this.#prepared = { replicas, catalogs: new Set() };
     if (joining.length === 0) return;
+    const { catalogs } = this.#prepared;
     await forEachLimited(await directory.all(), maxConcurrentChecks, async (keyspace) => {
+      const catalog = `${nameOf(keyspace)}/${keyspace.indexVersion}`;
+      if (catalogs.has(catalog)) return;
       const build = await this.#resume(keyspace);
       if (!build) return;
       await withTimeout(coordinator.clock, build.idle(joining), joinWaitMs);
       const behind = joining.find((replica) => !build.canServe(replica));
       if (behind)
         throw new Error(`${behind.id} has not built the indexes of "${keyspace.name}" yet`);
+      if (keyspace.indexes?.every(({ isReady }) => isReady)) catalogs.add(catalog);
     });
   }
 
