@@ -242,7 +242,7 @@ export class Batcher {
       const calls = batch.map(({ call }) => call);
       const rows = await runBatch(connection, kind, calls, metered.onRow);
       const elapsedMs = clock.monotonicMs() - slot.sentMs;
-      this.#shared.observe(elapsedMs);
+      this.#shared.observe(connection, elapsedMs);
       this.#shared.onResponse(connection);
       // A distant replica's calls wait because of pacing, which is no sign of overload.
       if (this.#pacing) this.#pacing.observe(elapsedMs);

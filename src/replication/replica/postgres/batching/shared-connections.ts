@@ -45,7 +45,8 @@ export class SharedConnections {
   readonly #verified = new WeakSet<Connection>();
   /** The connections on which the server has responded since `stopSharing`. */
   #responsive = new WeakSet<Connection>();
-  readonly #openedMs = new WeakMap<Connection, number>();
+  /** When each connection opened, or last ran a statement that would have kept other calls waiting. */
+  readonly #neededMs = new WeakMap<Connection, number>();
   #window = { startMs: -Infinity, calls: 0 };
   #busyMs = -Infinity;
   #cancelSweep: Cancel | undefined;
@@ -84,8 +85,11 @@ export class SharedConnections {
     if (this.#window.calls >= busy.calls) this.#busyMs = nowMs;
   }
 
-  observe(elapsedMs: number): void {
+  observe(connection: Connection, elapsedMs: number): void {
     this.#quickestMs = Math.min(elapsedMs, this.#quickestMs ?? Infinity);
+    // If it closed, another would soon open, which adds work to a server that is slow already.
+    if (elapsedMs - this.#quickestMs >= backgroundWaitMs)
+      this.#neededMs.set(connection, this.#clock.monotonicMs());
   }
 
   /** While the replica is busy, each batcher has separate connections. */
@@ -110,7 +114,7 @@ export class SharedConnections {
       this.#verified.add(connection);
       this.#shareable.add(connection);
     }
-    this.#openedMs.set(connection, this.#clock.monotonicMs());
+    this.#neededMs.set(connection, this.#clock.monotonicMs());
     this.#scheduleSweep();
   }
 
@@ -187,7 +191,7 @@ export class SharedConnections {
     });
   }
 
-  /** Background calls keep touching every connection. Unless the replica is busy, its age counts instead of its use. */
+  /** Background calls keep touching every connection. Unless the replica is busy, only slow ones count as use. */
   #sweep(): void {
     const nowMs = this.#clock.monotonicMs();
     if (this.#quickestMs !== undefined && !this.#isDistant)
@@ -195,7 +199,7 @@ export class SharedConnections {
     this.#quickestMs = undefined;
     const isBusy = this.isBusy(nowMs);
     const neededMs = ({ connection, sentMs }: Slot): number =>
-      isBusy || !connection ? sentMs : (this.#openedMs.get(connection) ?? sentMs);
+      isBusy || !connection ? sentMs : (this.#neededMs.get(connection) ?? sentMs);
     const rankOf = (slot: Slot): number =>
       Number(!this.#isShareable(slot)) +
       Number(!(slot.connection && this.#verified.has(slot.connection)));
