@@ -25,7 +25,10 @@ export function prefixOfRecord({ partitionBy }: RecordShape, json: string): stri
   return typeof value === 'string' ? partitionPrefix(value) : '';
 }
 
-/** Returns BAD_USER_INPUT unless the key starts with the record's prefix. The error describes `json`, so that must not be a stored value. */
+/**
+ * Returns BAD_USER_INPUT unless the key starts with the record's prefix. The error describes `json`, so that must not
+ * be a stored value.
+ */
 export function checkPartition(
   shape: RecordShape,
   key: string,
@@ -43,7 +46,10 @@ export function checkPartition(
   });
 }
 
-/** Returns the prefix of an index query's records, if `equal` fixes the partition field, whose place in the index is `at`. */
+/**
+ * Returns the prefix of an index query's records, if `equal` fixes the partition field, whose place in the index is
+ * `at`.
+ */
 export function prefixOfEqual(at: number, equal: readonly string[] = []): string | undefined {
   const value: unknown = JSON.parse(equal[at] ?? 'null');
   return typeof value === 'string' ? partitionPrefix(value) : undefined;

@@ -32,7 +32,10 @@ export const timeFieldsOf = memoize(({ fields }: RecordShape): readonly string[]
   fields.flatMap(({ name, setTo }) => (setTo === 'createdAt' || setTo === 'updatedAt' ? name : [])),
 );
 
-/** Returns whether an ID has the form of a `@generated` one: a time in 12 hexadecimal digits, and a hash in 32, after any partition prefix. */
+/**
+ * Returns whether an ID has the form of a `@generated` one: a time in 12 hexadecimal digits, and a hash in 32, after
+ * any partition prefix.
+ */
 export function hasGeneratedForm(id: string): boolean {
   return /^([\da-f]{8}-)?[\da-f]{12}-[\da-f]{32}$/.test(id);
 }

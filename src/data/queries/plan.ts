@@ -203,8 +203,8 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
 }
 
 /**
- * Limits the scans of an index to some partitions. If they fix all its fields, the entries of each partition lie together.
- * Otherwise a scan passes those of others, which pays only for a single partition.
+ * Limits the scans of an index to some partitions. If they fix all its fields, the entries of each partition lie
+ * together. Otherwise a scan passes those of others, which pays only for a single partition.
  */
 function withinPartitions(
   planning: Planning,

@@ -33,7 +33,10 @@ export function keyspaceId({
   return `${tenant}/${storageName}`;
 }
 
-/** Returns a keyspace's ranges from the topology, or its initial ranges if they were never changed. A hashed keyspace has none. */
+/**
+ * Returns a keyspace's ranges from the topology, or its initial ranges if they were never changed. A hashed keyspace
+ * has none.
+ */
 export function rangesIn(
   topology: Pick<Topology, 'ranges'>,
   keyspace: RangedKeyspace,

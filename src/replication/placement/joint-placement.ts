@@ -89,7 +89,9 @@ function gridOf(old: Placement, next: Placement): Grid {
   };
 }
 
-/** Divides each range into the partitions of `hashed`. The sources of a partition are its range and its hash partition. */
+/**
+ * Divides each range into the partitions of `hashed`. The sources of a partition are its range and its hash partition.
+ */
 function hashedRanges(splitKeys: KeyPartitioning['splitKeys'], hashed: Placement): Grid {
   const ranges = partitionByKeys(splitKeys);
   const arcs = hashed.partitions;

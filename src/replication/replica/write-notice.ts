@@ -36,7 +36,10 @@ export function encodeNotices(notices: readonly WriteNotice[]): string {
   return bytes.toString('base64url');
 }
 
-/** Returns undefined if the payload is empty, like an older gateway's, or has another format. Any key may then have changed. */
+/**
+ * Returns undefined if the payload is empty, like an older gateway's, or has another format. Any key may then have
+ * changed.
+ */
 export function decodeNotices(payload = ''): readonly WriteNotice[] | undefined {
   if (!/^(?:[\w-]{16})+$/.test(payload)) return undefined;
   const bytes = Buffer.from(payload, 'base64url');

@@ -47,8 +47,8 @@ interface PendingChange {
  *
  * Each log is ordered, but the logs are read concurrently. Suppose v2 replaced v1, B's log has only v2, and v1 is in
  * A's log. If B is read first, v1 is later dropped as outdated and never delivered. But v1 was committed at A before
- * any write could replace it. So a page from B waits until the other live holders of its keys have finished a read that started
- * after the page arrived. Each change on the page then first releases the pending changes that it replaced.
+ * any write could replace it. So a page from B waits until the other live holders of its keys have finished a read that
+ * started after the page arrived. Each change on the page then first releases the pending changes that it replaced.
  *
  * The class uses read numbers instead of a clock. The caller reports failed or slow replicas with `stopWaitingFor`.
  */

@@ -38,7 +38,9 @@ function memoizePlacement(
   };
 }
 
-/** The latest placement of each keyspace with ranges. Hashed keyspaces share theirs, so each epoch computes only a few. */
+/**
+ * The latest placement of each keyspace with ranges. Hashed keyspaces share theirs, so each epoch computes only a few.
+ */
 const latestPlacements = new WeakMap<Keyspace, { part: unknown; placement: Placement }>();
 
 /** Placing hundreds of ranges takes milliseconds, which a split must not cost every other keyspace. */

@@ -78,7 +78,8 @@ export class LogTail {
 
   /**
    * Returns the span that will deliver all changes to `wanted` that a read sent now does not see, if there is one. The
-   * follower must include `wanted` in later polls. One in flight may still pass such a change, so it must include it too.
+   * follower must include `wanted` in later polls. One in flight may still pass such a change, so it must include it
+   * too.
    */
   spanFor(follower: Follower, wanted: Partitions, nowMs: number): Span | undefined {
     const reports = ({ filter }: SentPoll): boolean =>

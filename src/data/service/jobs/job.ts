@@ -45,7 +45,10 @@ export interface JobKind<J extends Job = Job> {
   readonly everyMs: number;
   /** The maximum number of attempts in flight on one gateway. */
   readonly maxRunning: number;
-  /** False if the feature was never used, or another gateway lists its jobs. The runner then lists nothing. Must make no replica call. */
+  /**
+   * False if the feature was never used, or another gateway lists its jobs. The runner then lists nothing. Must make no
+   * replica call.
+   */
   isInUse(): boolean;
   /** Returns the jobs of all tenants that this gateway should try. A `StoreError` counts as an empty list. */
   list(): Promise<readonly J[]>;

@@ -19,7 +19,8 @@ export type StatesOf = (key: string) => readonly LookupResult[] | undefined;
 
 /**
  * Follows the change feed of a keyspace or a key that rules look up, to find the lookups that need rereading. Rereading
- * all of them every second would take a core for 10,000 subscribers. Hints only trigger gaps: no event is decided on them.
+ * all of them every second would take a core for 10,000 subscribers. Hints only trigger gaps: no event is decided on
+ * them.
  */
 export class ChangeHints {
   /** Resolves once the first attempt to follow the feed has succeeded or failed. */

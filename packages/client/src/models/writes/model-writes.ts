@@ -53,7 +53,8 @@ export interface MutationContext {
   readonly onRecordId?: (id: string, details: { model: string; replaces?: string }) => void;
   /**
    * Random UUIDs that stand for new records, so that one field can refer to the record that an earlier field creates.
-   * Pass each as its record's `input.id`. If the model has `@generated` IDs or `partitionBy`, the client replaces it everywhere.
+   * Pass each as its record's `input.id`. If the model has `@generated` IDs or `partitionBy`, the client replaces it
+   * everywhere.
    *
    * @example
    * const boardId = crypto.randomUUID();

@@ -1,4 +1,7 @@
-/** Computes the start of an ID in a model with `partitionBy`. Both sides are tested against test/fixtures/generated-ids.json. */
+/**
+ * Computes the start of an ID in a model with `partitionBy`. Both sides are tested against
+ * test/fixtures/generated-ids.json.
+ */
 import { utf8ToBytes } from '@noble/hashes/utils.js';
 
 const { imul } = Math;

@@ -70,7 +70,9 @@ export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fit
   };
 }
 
-/** Returns the ID to send as `input.id`. A gateway may have corrected a prefix that comes from the user, so that stays. */
+/**
+ * Returns the ID to send as `input.id`. A gateway may have corrected a prefix that comes from the user, so that stays.
+ */
 function chosenId(
   model: Model,
   id: string,

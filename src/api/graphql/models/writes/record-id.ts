@@ -94,7 +94,8 @@ function computeId(
   const time = timeDigitsOf(idempotencyKey);
   const creation = [userIdOf(principal), shape.name, idempotencyKey, alias];
   if (shape.isGenerated) {
-    // A client that knows no prefixes replaces its ID with this one as text, again and again, so this must not contain it.
+    // A client that knows no prefixes replaces its ID with this one as text, again and again, so this must not contain
+    // it.
     const digest = hash('sha256', JSON.stringify([...creation, input]) + prefix);
     return `${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
   }

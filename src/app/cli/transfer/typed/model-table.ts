@@ -63,7 +63,10 @@ type Members = Map<Field, string | Members>;
 const idType: FieldType = { kind: 'scalar', name: 'ID' };
 const timeType: FieldType = { kind: 'scalar', name: 'DateTime' };
 
-/** Returns the indexes of the columns that hold a model's key, with -1 for each that is missing, or none if it is generated. */
+/**
+ * Returns the indexes of the columns that hold a model's key, with -1 for each that is missing, or none if it is
+ * generated.
+ */
 export function findKeyColumns(names: readonly string[], options: ModelOptions): readonly number[] {
   const { keyColumn, shape } = options;
   if (keyColumn !== undefined)
@@ -92,7 +95,10 @@ function fillsPartition(target: string, shape: RecordShape): boolean {
   return matchPaths(shape, target).some(([field]) => field?.name === shape.partitionBy);
 }
 
-/** Returns whether a column shows that its row is the header: it holds the ID, or the field from which IDs are generated. */
+/**
+ * Returns whether a column shows that its row is the header: it holds the ID, or the field from which IDs are
+ * generated.
+ */
 export function identifiesRows(name: string, options: ModelOptions): boolean {
   const { shape } = options;
   const [index] = findKeyColumns([name], options);
@@ -133,7 +139,10 @@ export class ModelTable {
     this.#namedFields = this.#columns.map(({ path }) => path);
   }
 
-  /** Returns a row, which has `problems` if values do not fit. Without `givenKey`, the key columns supply the key, if there are any. */
+  /**
+   * Returns a row, which has `problems` if values do not fit. Without `givenKey`, the key columns supply the key, if
+   * there are any.
+   */
   toRow(inputs: readonly Input[], line: number, givenKey?: string): Row {
     this.#line = line;
     const problems: FileError[] = [];

@@ -45,8 +45,8 @@ export class RecordGuard {
   }
 
   /**
-   * During a move, an intent can pass from a replica that is listed later to one that was listed earlier. Within an epoch
-   * it passes only once, so a second listing finds it.
+   * During a move, an intent can pass from a replica that is listed later to one that was listed earlier. Within an
+   * epoch it passes only once, so a second listing finds it.
    */
   async #list(): Promise<Unfinished> {
     const { epoch, move } = this.#cluster.topology;
