@@ -102,6 +102,8 @@ export class World {
   onStored: (ref: CellRef, cell: Cell) => void = () => undefined;
   /** The number of keys and pages that gateways have served from their caches. */
   cacheHits = 0;
+  /** Lets a workload assemble more components on a gateway that will replace another. */
+  onGatewayStarted: ((gateway: Gateway) => void) | undefined;
   #gatewaysMade = 0;
   #operations = 0;
   #isAfterwards = false;
@@ -223,6 +225,7 @@ export class World {
   async replaceGateway(index: number): Promise<void> {
     const gateway = this.gateways[index]!;
     const next = this.#startGateway(index);
+    this.onGatewayStarted?.(next);
     await this.#ready(next);
     this.note(`${gateway.name} is killed, and ${next.name} takes its place`);
     gateway.kill();

@@ -160,6 +160,9 @@ export async function recover(world: World): Promise<void> {
       .ask((store) => store.get({ tenant }, { keyspace: 'Board', key: 'any' }, { level: 'ALL' }))
       .then(Boolean, () => false);
   world.stopFaults();
+  // A replica that is no member yet may have lost its disk too, and a real plan would refuse to add it.
+  while (world.servers.some(({ replica }) => replica.identityStore.latest.status !== 'admitted'))
+    await world.sleep(200);
   for (const index of world.gateways.keys())
     while (!(await readsAll(world.gateways[index]!))) await world.sleep(200);
 }

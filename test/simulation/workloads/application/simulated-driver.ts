@@ -17,6 +17,8 @@ export class SimulatedDriver implements Driver {
     this.gateways = world.gateways.length;
     this.#world = world;
     for (const gateway of world.gateways) this.#apiOf(gateway);
+    // As in a real gateway, the mover must know the API's system keyspaces before any request.
+    world.onGatewayStarted = (gateway) => void this.#apiOf(gateway);
   }
 
   async send(request: Request): Promise<Response> {
@@ -70,7 +72,6 @@ export class SimulatedDriver implements Driver {
     return (response) => world.note(`${label} gets ${JSON.stringify(response)}`);
   }
 
-  /** A gateway that has replaced another starts its background work with its first request. */
   #apiOf(gateway: Gateway): Api {
     if (!this.#apis.has(gateway)) this.#apis.set(gateway, new Api(this.#world, gateway));
     return this.#apis.get(gateway)!;
