@@ -53,9 +53,11 @@ export const applicationGrowing: Scenario = {
     await firstPhase(world, [whileCutting(world, pages.edit(editsPerPhase))]);
     await moves.settle();
     await recover(world);
-    // The operator may have canceled the growth.
-    await moves.grow(world.servers.length - 1);
-    await moves.settle();
+    // The operator may have canceled the growth, and a delayed request can cancel the next one too.
+    do {
+      await moves.grow(world.servers.length - 1);
+      await moves.settle();
+    } while (!hasGrown(world) && world.problems.length === 0);
     await pages.close();
     for (const episode of [crossRetries, app.pick([strandMove, raceCascade])]) {
       if (world.admit()) await episode(app, world);
@@ -75,11 +77,10 @@ export const applicationGrowing: Scenario = {
   },
   check(world) {
     const { topology } = world.gateways[0]!.assembled.cluster;
-    const hasGrown = topology.members.length > world.options.initialMembers!;
     return [
       ...application.check(world),
       ...world.keyspaces.flatMap((keyspace) => leftovers(world, keyspace, true)),
-      ...(hasGrown && topology.ranges ? [] : ['too few moves']),
+      ...(hasGrown(world) && topology.ranges ? [] : ['too few moves']),
     ];
   },
 };
@@ -90,6 +91,10 @@ export const applicationGrowingInRegions: Scenario = {
   guarantee: `${applicationGrowing.guarantee}, in two regions`,
   setting: { ...applicationGrowing.setting, ...twoRegions },
 };
+
+function hasGrown({ gateways, options }: World): boolean {
+  return gateways[0]!.assembled.cluster.topology.members.length > options.initialMembers!;
+}
 
 function idsOf(world: World, { name }: Keyspace): string[] {
   const { subjects } = applicationOf(world).history;
