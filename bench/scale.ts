@@ -25,7 +25,8 @@ const [checkout, tenants] = [resolve(flags.checkout), Number(flags.tenants)];
 const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
 chmodSync(directory, 0o755); // under root, Postgres runs as another user
 
-const farm = await Farm.start({ directory, checkout, tenants });
+const sizes = flags.replicas.split(',').map(Number);
+const farm = await Farm.start({ directory, checkout, tenants, replicas: sizes[0] });
 process.once('exit', () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
 const isPartitioned = readFileSync(join(checkout, 'directives.graphql'), 'utf8').includes(
   'partitionBy',
@@ -33,7 +34,7 @@ const isPartitioned = readFileSync(join(checkout, 'directives.graphql'), 'utf8')
 await timed('Filled', () => fill(farm, tenants, isPartitioned));
 
 const columns = new Map<string, Record<string, number>>();
-for (const count of flags.replicas.split(',').map(Number)) {
+for (const count of sizes) {
   await timed(`Grew to ${count} replicas`, () => farm.growTo(count));
   for (const [name, value] of Object.entries(await measure()))
     columns.set(name, { ...columns.get(name), [`${count} replicas`]: Number(value.toFixed(2)) });

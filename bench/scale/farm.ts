@@ -14,6 +14,8 @@ export interface FarmOptions {
   /** The installed checkout whose gateways run. */
   readonly checkout: string;
   readonly tenants: number;
+  /** How many replicas it starts with. */
+  readonly replicas: number;
 }
 
 export const gatewayCount = 3;
@@ -36,14 +38,14 @@ export class Farm {
     this.tap = new Tap(Number(url.port));
   }
 
-  /** Starts with three replicas. Everything ends with this process. */
+  /** Everything ends with this process. */
   static async start(options: FarmOptions): Promise<Farm> {
     const settings = { max_connections: '1500', fsync: 'off', shared_buffers: '512MB' };
     const { urls } = await startPostgres(join(options.directory, 'data'), 1, settings);
     const farm = new Farm(options, new URL(urls[0]));
     for (let index = 0; index < gatewayCount; index += 1)
       farm.#ports.push(await farm.tap.listen(index));
-    await farm.#addDatabases(3);
+    await farm.#addDatabases(options.replicas);
     for (const index of farm.#ports.keys()) {
       const serve = [
         join(options.checkout, 'src/main.ts'),
