@@ -157,7 +157,10 @@ browserTest(
     const outcome = key.page.locator('.receipt li', { hasText: 'replica-2' });
     await outcome.getByText('unreachable').waitFor({ state: 'attached' });
     await key.close();
-    await page.getByRole('img', { name: /^Errors .* Server: at most 0\.2\./ }).waitFor();
+    const errors = page.getByRole('img', { name: /^Errors / });
+    await eventually(async () =>
+      expect(await errors.getAttribute('aria-label')).toContain(' Server: at most 0.2.'),
+    );
     await checkLayout(page, 'degraded');
     await expectFailedWriteWithoutReceipt();
 
