@@ -5,7 +5,7 @@ import {
   type Gossip,
   type Report,
 } from '../../replication/gossip/gossip.ts';
-import { trustMs, type ScanDuty, type Standing } from '../../replication/gossip/scan-duty.ts';
+import { trustMs, type ScanDuty, type ScanCandidate } from '../../replication/gossip/scan-duty.ts';
 import { minLevelOf } from '../../replication/replica/gateway-level.ts';
 import type { Cluster } from '../metadata/cluster/cluster.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
@@ -42,8 +42,8 @@ const entrySchema = z.object({
   /** Absent in versions that exchange range load through system records. */
   gossipsLoad: z.boolean().optional(),
   /**
-   * The gateway's `Standing`, with the named replicas that it does not reach. Absent during shutdown, and in versions
-   * that always scan.
+   * The gateway as a `ScanCandidate`, with the named replicas that it does not reach. Absent during shutdown, and in
+   * versions that always scan.
    */
   scans: z
     .object({ lacks: z.array(z.string()), level: z.number(), isActive: z.boolean() })
@@ -129,10 +129,10 @@ export class GatewayRegistry {
     this.#isAlone = view?.peers === 0;
     const peers = (view?.reports ?? []).flatMap(({ gatewayId: id, value }) =>
       value.scans
-        ? { ...standingOf(id, value, value.scans), ageMs: clock.nowMs() - value.atMs }
+        ? { ...candidateOf(id, value, value.scans), ageMs: clock.nowMs() - value.atMs }
         : [],
     );
-    duty.update(standingOf(gatewayId, entry, own), peers);
+    duty.update(candidateOf(gatewayId, entry, own), peers);
     // A listing reads all tables, but other gateways are certain to have only those of the members.
     const isOnMembers = topology.epoch > 0 && members.length === replicas.length;
     if (!view || !isOnMembers) await this.#publish(entry);
@@ -148,11 +148,11 @@ export class GatewayRegistry {
   }
 }
 
-function standingOf(
+function candidateOf(
   gatewayId: string,
   { named }: Entry,
   { lacks, level, isActive }: NonNullable<Entry['scans']>,
-): Standing {
+): ScanCandidate {
   return { gatewayId, reaches: named.filter((id) => !lacks.includes(id)), level, isActive };
 }
 

@@ -1,8 +1,8 @@
 import type { Clock } from '../../base/runtime/clock.ts';
 import { repeat, type Loop, type LoopOptions } from '../../base/runtime/loop.ts';
 
-/** What a gateway could scan for the others. */
-export interface Standing {
+/** A gateway that could scan for the others. */
+export interface ScanCandidate {
   readonly gatewayId: string;
   /** The IDs of the replicas that are UP for it. */
   readonly reaches: readonly string[];
@@ -40,10 +40,10 @@ export class ScanDuty {
     this.#relievedUntilMs = this.#clock.monotonicMs() + trustMs.active;
   }
 
-  update(own: Standing, peers: readonly (Standing & { readonly ageMs: number })[]): void {
+  update(own: ScanCandidate, peers: readonly (ScanCandidate & { readonly ageMs: number })[]): void {
     const nowMs = this.#clock.monotonicMs();
     const forMs = own.isActive ? trustMs.active : trustMs.idle;
-    // Two gateways may each see an outdated, better standing of the other, so neither stops at once.
+    // Two gateways may each see an outdated heartbeat in which the other ranks higher, so neither stops at once.
     if (nowMs >= this.#relievedUntilMs) this.#overlapUntilMs = nowMs + trustMs.active;
     const ages = peers.filter((peer) => outranks(peer, own)).map(({ ageMs }) => Math.max(0, ageMs));
     this.#relievedUntilMs = nowMs + forMs - Math.min(...ages);
@@ -69,11 +69,11 @@ export function repeatOnDuty(
 }
 
 /** A strict partial order, so some gateway is outranked by none. */
-function outranks(a: Standing, b: Standing): boolean {
+function outranks(a: ScanCandidate, b: ScanCandidate): boolean {
   return covers(a, b) && (a.gatewayId < b.gatewayId || !covers(b, a));
 }
 
-function covers(a: Standing, b: Standing): boolean {
+function covers(a: ScanCandidate, b: ScanCandidate): boolean {
   const reached = new Set(a.reaches);
   const isAsActive = a.isActive || !b.isActive;
   return isAsActive && a.level >= b.level && b.reaches.every((id) => reached.has(id));

@@ -4,7 +4,7 @@ import type { Clock } from '../../../base/runtime/clock.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { RepairKeyspace } from './repair-keyspace.ts';
 
-/** What each replica holds, by ID and then by `nameOf`. A replica that failed to say has `undefined`. */
+/** The keyspaces of each replica, by ID and then by `nameOf`. A replica that did not respond has `undefined`. */
 export type Survey = ReadonlyMap<string, ReadonlyMap<string, KeyspaceSummary> | undefined>;
 
 const pageLimits = { limit: 100, maxRows: 500 };
