@@ -10,7 +10,7 @@ import {
   recordsSent,
   replicasAsked,
 } from './scale/counts.ts';
-import { Farm } from './scale/farm.ts';
+import { Farm, gatewayCount } from './scale/farm.ts';
 import { fill, largeBoards, smallBoards } from './scale/tracker.ts';
 
 /** Grows one cluster, and counts at each size what its gateways send to its replicas. It measures no rates. */
@@ -32,6 +32,7 @@ const isPartitioned = readFileSync(join(checkout, 'directives.graphql'), 'utf8')
   'partitionBy',
 );
 await timed('Filled', () => fill(farm, tenants, isPartitioned));
+await farm.startGateways(gatewayCount);
 
 const columns = new Map<string, Record<string, number>>();
 for (const count of sizes) {

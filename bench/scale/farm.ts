@@ -38,7 +38,7 @@ export class Farm {
     this.tap = new Tap(Number(url.port));
   }
 
-  /** Everything ends with this process. */
+  /** Starts only the first gateway, which leaves more CPU for storing the data. Everything ends with this process. */
   static async start(options: FarmOptions): Promise<Farm> {
     const settings = { max_connections: '1500', fsync: 'off', shared_buffers: '512MB' };
     const { urls } = await startPostgres(join(options.directory, 'data'), 1, settings);
@@ -46,17 +46,18 @@ export class Farm {
     for (let index = 0; index < gatewayCount; index += 1)
       farm.#ports.push(await farm.tap.listen(index));
     await farm.#addDatabases(options.replicas);
-    for (const index of farm.#ports.keys()) {
-      const serve = [
-        join(options.checkout, 'src/main.ts'),
-        'serve',
-        '--config',
-        farm.#fileOf(index),
-      ];
-      const command = [process.execPath, '--max-semi-space-size=16', ...serve] as const;
-      farm.origins.push((await startServer(command, { ready: /ready at (http:\S+)/ })).captured);
-    }
+    await farm.startGateways(1);
     return farm;
+  }
+
+  /** Starts gateways until `count` run. */
+  async startGateways(count: number): Promise<void> {
+    const main = join(this.#options.checkout, 'src/main.ts');
+    while (this.origins.length < count) {
+      const serve = [main, 'serve', '--config', this.#fileOf(this.origins.length)];
+      const command = [process.execPath, '--max-semi-space-size=16', ...serve] as const;
+      this.origins.push((await startServer(command, { ready: /ready at (http:\S+)/ })).captured);
+    }
   }
 
   /** Sends a request, and repeats it after an error. Returns the value of its only root field. */
