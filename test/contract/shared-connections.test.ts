@@ -62,7 +62,7 @@ function openGateway(region = 'here', url = cluster.replicas[0].url) {
   return {
     ...{ replica, inTime, read, write, calls },
     everything: () => Promise.all(calls.map((call) => call())),
-    /** Gives each of the four batchers one connection. A batcher may borrow another's while its own is opening. */
+    /** Gives each of the four batchers one connection. */
     async connect() {
       for (const call of calls) await call();
       await eventually(async () => expect(replica.shared.openSlots).toHaveLength(4));
@@ -117,6 +117,24 @@ test('a replica that is far away keeps its connections, even in the same region'
     await gateway.read();
     gateway.pass(2 * idleTimeoutMs);
     expect(gateway.replica.shared.openSlots).toHaveLength(4);
+  } finally {
+    await close();
+    await proxy.close();
+  }
+});
+
+test('the first writes leave the reads their connection, however slowly their own opens', async () => {
+  const { url } = cluster.replicas[0];
+  const proxy = await startTcpProxy(url);
+  const gateway = openGateway('here', proxy.url(url));
+  try {
+    await gateway.read();
+    proxy.delay(15);
+    const first = gateway.write('a');
+    await systemClock.sleep(5);
+    await Promise.all([first, gateway.write('b')]);
+    const lanes = gateway.replica.shared.openSlots.map(({ connection }) => connection.lane);
+    expect(lanes).toContain('read');
   } finally {
     await close();
     await proxy.close();

@@ -61,7 +61,7 @@ export class Batcher {
   readonly #shared: SharedConnections;
   readonly #sharer: Sharer;
   #closed = false;
-  /** A new gateway knows nothing of its load or its distance, so each batcher starts with a separate connection. */
+  /** A new gateway knows nothing of its load or distance, so a batcher borrows only after it has tried to connect. */
   #isNew = true;
   #reconnectAtMs = 0;
   /** The time of the current flush, shared by all checks in it. */
@@ -302,7 +302,6 @@ export class Batcher {
       return;
     }
     slot.opening = true;
-    this.#isNew = false;
     this.#pacing?.onConnecting(nowMs);
     try {
       await this.#options.prepare(this.#lastError instanceof NotMigratedError);
@@ -334,6 +333,7 @@ export class Batcher {
       this.#rejectQueued(this.#lastError);
     } finally {
       slot.opening = false;
+      this.#isNew = false;
       this.#flush();
     }
   }
