@@ -2,7 +2,10 @@ import { describe, expect, test } from '@jest/globals';
 import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
 import { Batcher } from '../../src/replication/replica/postgres/batching/batcher.ts';
 import { alone } from '../../src/replication/replica/postgres/batching/call-kind.ts';
-import { responseTimeout } from '../../src/replication/replica/postgres/batching/call-timeout.ts';
+import {
+  queueTimeout,
+  responseTimeout,
+} from '../../src/replication/replica/postgres/batching/call-timeout.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
@@ -57,3 +60,20 @@ test('calls that expire before the gateway tries to send them leave the replica 
   const options = { timeoutMs: 200, stallMs: 250, isFlushed: false };
   expect(await stateAfter(timeouts['in the queue'], options)).toBe('UP');
 });
+
+const nowMs = 5_000;
+const sentAgo = (ms) => ({ batch: [], sentMs: nowMs - ms });
+const opening = { opening: true };
+
+test.each([
+  ['every connection is idle', [{}], false],
+  ['a slow link has not returned the batch ahead yet', [sentAgo(600), opening], false],
+  ['a batch has had no response for a second', [sentAgo(1_000), sentAgo(10)], true],
+  ['no connection has opened', [opening], true],
+])(
+  'whether a call that expires unsent counts against the replica, if %s',
+  (_name, slots, counts) => {
+    const call = { queuedMs: nowMs - 500, sendByMs: nowMs };
+    expect(queueTimeout(call, slots, nowMs).isInconclusive).toBe(!counts);
+  },
+);

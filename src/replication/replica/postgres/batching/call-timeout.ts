@@ -6,6 +6,8 @@ import type { Slot } from './slot.ts';
 const minConclusiveTimeoutMs = 100;
 /** The watchdog notices a timeout much sooner than this, unless the gateway's process is stalled. */
 const stallMs = 500;
+/** A slow link can take this long to return a batch. Calls that expire behind it lacked only a connection. */
+const slowBatchMs = 1_000;
 
 /** Returns the error for a call that expired in the queue. If every connection was idle, the gateway delayed it. */
 export function queueTimeout(
@@ -15,7 +17,10 @@ export function queueTimeout(
   expectedMs = 0,
 ): ReplicaError {
   const isIdle = slots.every(({ batch, opening }) => !batch && !opening);
-  const isInconclusive = isIdle || !isConclusive({ queuedMs, dueMs: sendByMs, expectedMs }, nowMs);
+  const agesMs = slots.flatMap(({ batch, sentMs }) => (batch ? nowMs - sentMs : []));
+  const mayStillRespond = agesMs.length > 0 && Math.max(...agesMs) < slowBatchMs;
+  const isInconclusive =
+    isIdle || mayStillRespond || !isConclusive({ queuedMs, dueMs: sendByMs, expectedMs }, nowMs);
   return Object.assign(new NeverSentError(), { isInconclusive });
 }
 
