@@ -7,6 +7,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import type { ConsistencyOptions } from '../../data/service/store.ts';
+import { abandonedError } from '../../data/service/request/request-plan.ts';
 import { StoreError } from '../../base/errors.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
 import { userIdOf, type Principal } from '../../security/tenancy/principal.ts';
@@ -177,10 +178,12 @@ function modelArguments(args: FieldArguments, hasStalenessField = false): FieldA
 }
 
 function recordMetrics(
-  { metrics, clock }: RequestContext,
+  { metrics, clock, progress }: RequestContext,
   { fieldName: field, operation }: Pick<GraphQLResolveInfo, 'fieldName' | 'operation'>,
-  { level, code, startedMs }: { level: string; code: string; startedMs: number },
+  { level, code: thrown, startedMs }: { level: string; code: string; startedMs: number },
 ): void {
+  // A query gives up its memory when its client goes, and is then refused more however idle the gateway is.
+  const code = thrown === 'OVERLOADED' && progress.isAbandoned?.() ? abandonedError().code : thrown;
   metrics.requests.inc({ field, level, code });
   if (operation.operation === OperationTypeNode.SUBSCRIPTION) return;
   const elapsedMs = clock.monotonicMs() - startedMs;
