@@ -182,7 +182,7 @@ function recordMetrics(
   { fieldName: field, operation }: Pick<GraphQLResolveInfo, 'fieldName' | 'operation'>,
   { level, code: thrown, startedMs }: { level: string; code: string; startedMs: number },
 ): void {
-  // A query gives up its memory when its client goes, and is then refused more however idle the gateway is.
+  // A canceled query has released its memory and cannot reserve more, even on an idle gateway.
   const code = thrown === 'OVERLOADED' && progress.isAbandoned?.() ? abandonedError().code : thrown;
   metrics.requests.inc({ field, level, code });
   if (operation.operation === OperationTypeNode.SUBSCRIPTION) return;

@@ -94,7 +94,7 @@ export class GatewayRegistry {
     return peers.flatMap(({ gatewayId, value }) => (value.gossipsLoad ? [] : [gatewayId]));
   }
 
-  /** Tells the peers to stop relying on this gateway's scans, which continue until it closes. Never rejects. */
+  /** Makes the peers stop relying on this gateway's scans, which continue until it closes. Never rejects. */
   async handOverDuty(): Promise<void> {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
