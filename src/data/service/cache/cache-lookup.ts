@@ -86,6 +86,7 @@ export class CacheLookup<T, R> {
 
   /** Reports whether the entry meets the staleness bound without a poll. It does not consider local writes. */
   isWithinBound(entry: CacheEntry): boolean {
+    if (!this.isBounded) return false;
     return this.#isRecent(entry.currentAt) && this.#start.wallMs < entry.expiresAtMs;
   }
 
