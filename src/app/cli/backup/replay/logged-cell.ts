@@ -83,9 +83,9 @@ function withoutPurged(known: readonly KnownState[], key: KeyAtMark): readonly K
   const isPurged = (state: KnownState): boolean =>
     bypassed.some(({ tombstone, untilMs }) => state.atMs <= untilMs && covers(tombstone, state));
   const kept = known.filter((state) => {
-    const standing = standingOf(state, known, key);
+    const status = statusOf(state, known, key);
     // A restore writes to all primaries, so none has followed a tombstone that one of them still shows.
-    return standing === 'held' || (standing === 'moved' && !isPurged(state));
+    return status === 'held' || (status === 'moved' && !isPurged(state));
   });
   const cells = kept.map(({ cell }) => cell);
   return kept.filter(({ cell }) => !isForgotten(cell, cells));
@@ -96,7 +96,7 @@ function withoutPurged(known: readonly KnownState[], key: KeyAtMark): readonly K
  * - `replaced`: each primary that had this state has had the key ever since, and has logged a later one.
  * - `moved`: the state may live on in a copy.
  */
-function standingOf(
+function statusOf(
   { source, atMs, isLast }: KnownState,
   known: readonly KnownState[],
   { tenures }: KeyAtMark,
