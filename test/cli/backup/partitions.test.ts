@@ -16,12 +16,13 @@ const partitioned = plain.replace('Post @model', 'Post @model(partitionBy: "topi
 const id = `${partitionPrefix('a')}1`;
 
 /** Backs up a tenant with one record, and returns another cluster. */
-async function backUp(sdl, key) {
+async function backUp(sdl, key, laterSdl = sdl) {
   const [from, to] = [openSite(), openSite()];
   sites.push(from, to);
   const [source, target] = [from, to].map(({ assembled }) => connect(assembled, 'shop'));
   await source.push(sdl);
   await source.put('Post', key, { topic: 'a' });
+  await source.push(laterSdl);
   await writeBackup(file, { deployment: from, selection: {} }, recorder().ctx);
   return { to, target };
 }
@@ -44,4 +45,15 @@ test('a restore puts no record without a prefix into a partitioned model', async
     await expect(restore(file, to, flags)).rejects.toThrow('is partitioned by "topic"');
   expect(await target.value('Note', 'kept')).toEqual({});
   await expect(target.value('Post', '1')).rejects.toThrow();
+});
+
+test('a restore reports a change of partitioner that had not happened yet', async () => {
+  const hashed = plain.replace('Post @model', 'Post @model(partitioner: CONSISTENT_HASH)');
+  const report = /Post of tenant "shop" .* RANGE, but its schema names CONSISTENT_HASH.*push/;
+  const finished = await backUp(hashed, '1');
+  expect((await restore(file, finished.to)).out).not.toMatch(/partitioner/);
+  // Nothing moves data in these clusters, so the second push leaves the keyspace as it is.
+  const { to } = await backUp(plain, '1', hashed);
+  for (const flags of [{}, { replace: true }])
+    expect((await restore(file, to, flags)).out).toMatch(report);
 });

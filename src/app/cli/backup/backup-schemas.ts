@@ -1,7 +1,7 @@
 import { openSchemas } from '../../assembly/schemas.ts';
 import type { AssembledStore } from '../../assembly/store.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
-import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
+import type { Keyspace, KeyspaceSettings } from '../../../data/metadata/keyspaces/keyspace.ts';
 import { usesWriteDirectives } from '../../../data/metadata/keyspaces/settings-fence.ts';
 import { fixableFields } from '../../../data/metadata/keyspaces/fixed-fields.ts';
 import {
@@ -13,6 +13,7 @@ import {
 } from '../../../data/schemas/pushes/model-state.ts';
 import { isSuperseded } from '../../../data/schemas/pushes/resume-push.ts';
 import { unpackSchema, type PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
+import { targetPartitioner } from '../../../data/topology/partitioner-queue.ts';
 import { tenantNameOf } from '../../../security/tenancy/principal.ts';
 import { printable } from '../output/printable.ts';
 import type { BackupRecord } from './records.ts';
@@ -140,11 +141,31 @@ export async function restoreSchemas(
   for (const backup of backups) {
     const tenant = targets.get(backup.tenant);
     if (tenant === undefined) continue;
-    const names = restored.flatMap((one) => (one.tenant === tenant ? one.name : []));
+    const own = restored.filter((one) => one.tenant === tenant);
+    const names = own.map(({ name }) => name);
     const { note, isPublished } = await restoreSchema(assembled, tenant, backup, names);
     if (note !== undefined) report.notes.push(printable(note));
     report.hasChangedRecords ||= isPublished;
+    report.notes.push(...(await describeOtherPartitioners(assembled, tenant, own)));
   }
+}
+
+/** A push publishes its schema before the records move, so a backup can have a keyspace with the earlier partitioner. */
+async function describeOtherPartitioners(
+  assembled: AssembledStore,
+  tenant: string,
+  restored: readonly Keyspace[],
+): Promise<readonly string[]> {
+  const published = await openSchemas(assembled).reload(tenant);
+  return (published?.compiled.models ?? []).flatMap(({ name, settings }) => {
+    const { partitioner: named }: Partial<KeyspaceSettings> = settings;
+    const keyspace = restored.find((one) => one.name === name);
+    const actual = keyspace && targetPartitioner(assembled.topology?.manager.current, keyspace);
+    if (!named || !actual || named === actual) return [];
+    return printable(
+      `${name} of tenant "${tenantNameOf(tenant)}" has the partitioner ${actual}, but its schema names ${named}. Run "quorate push" with that schema to move its records.`,
+    );
+  });
 }
 
 /** Leaves the gateways a waiting push, so that they prepare the restored records for writes at any level. */
