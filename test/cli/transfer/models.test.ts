@@ -269,7 +269,7 @@ describe('a partitioned model', () => {
     const rows = [{ roomId: 'new' }, { id: '7', roomId: 'new' }, { text: 'a' }];
     expect(await load('WRITER', 'Line', rows)).toMatch(
       new RegExp(
-        `2: the ID must start with "${prefix}".*--ignore id.*3: .*"roomId" is required`,
+        `2: the ID must start with "${prefix}".*--ignore id.*export --columns.*3: .*"roomId" is required`,
         's',
       ),
     );

@@ -47,7 +47,8 @@ export function findMisfit(shape: RecordShape, row: Row, json: string): FileErro
     const prefix = prefixOfRecord(shape, json);
     if (row.key.startsWith(prefix)) return undefined;
     const problem = `the ID must start with "${prefix}", the prefix of the record's partition. Use that prefix, or leave the ID out`;
-    const advice = 'To generate all IDs of a table, ignore its ID column, as in --ignore id';
+    const advice =
+      'To generate all IDs of a table, ignore its ID column, as in --ignore id. An export has that column only if it comes from "quorate export --columns"';
     return new FileError(row.line, withOptionAdvice(problem, advice), 'id');
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
