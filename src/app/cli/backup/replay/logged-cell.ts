@@ -36,7 +36,7 @@ export function hasSeenAll({ isLww, reflects }: Convergence, cell: Cell, other: 
   return isLww ? reflects(cell, other.context) : includes(cell.context, other.context);
 }
 
-/** Reports whether a row was logged so long after its last write that a tombstone in between could have been purged. */
+/** Reports whether a tombstone could have been purged between a row's last write and the time that it was logged. */
 export function isLate({ cell, atMs }: Pick<KnownState, 'cell' | 'atMs'>): boolean {
   return atMs > latestUs(cell.context) / 1_000 + minGraceMs;
 }
