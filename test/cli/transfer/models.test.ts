@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { partitionPrefix } from '../../../src/data/models/partition.ts';
 import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
@@ -251,6 +252,36 @@ describe('a partitioned model', () => {
     expect(await again()).toMatchObject({ written: 0, kept: 3 });
     const rows = await exported('Line', partitionPrefix(room));
     expect(rows.map(({ value }) => value.text)).toEqual([...'zaa']);
+  });
+
+  const linesOf = (room, texts) =>
+    `roomId,text\n${[...texts].map((text) => `${room},${text}\n`).join('')}`;
+  const textsIn = async (room) =>
+    (await exported('Line', partitionPrefix(room))).map(({ value }) => value.text).sort();
+
+  test('different files share no record, even where their rows are equal', async () => {
+    const files = ['yyn', 'ynn', 'nyn', 'yy', 'yyny'];
+    for (const texts of files)
+      expect(await load('WRITER', 'Line', linesOf('poll', texts))).toMatchObject({
+        written: texts.length,
+        kept: 0,
+      });
+    expect(await textsIn('poll')).toEqual([...files.join('')].sort());
+  });
+
+  test('the import ID depends only on the rows, and continues with a longer file', async () => {
+    const text = linesOf('log', 'ab');
+    const file = join(folder, 'saved.csv.gz');
+    writeFileSync(file, gzipSync(`\ufeff${text.replaceAll('\n', '\r\n')}`));
+    const { err } = await run('WRITER', 'import', 'Line', file);
+    const [, id] = /--import-id (\w+)/.exec(err);
+    for (const [texts, options, counts] of [
+      ['ab', [], { written: 0, kept: 2 }],
+      ['abc', ['--import-id', id], { written: 1, kept: 2 }],
+      ['ab', ['--import-id', 'tuesday'], { written: 2, kept: 0 }],
+    ])
+      expect(await load('WRITER', 'Line', linesOf('log', texts), ...options)).toMatchObject(counts);
+    expect(await textsIn('log')).toEqual([...'aabbc']);
   });
 
   test('every form of export keeps its IDs', async () => {

@@ -38,6 +38,11 @@ export const transferCommands = {
       replace: {
         help: 'Models: Reset the fields that the file lacks, instead of keeping their stored values',
       },
+      'import-id': {
+        value: 'TEXT',
+        help: 'Models: Continue an earlier import of rows without IDs, with a corrected or longer file',
+        default: 'a hash of the rows',
+      },
       'allow-orphans': {
         help: 'Models: Import records whose parent was deleted, although onDelete may delete or detach them',
       },

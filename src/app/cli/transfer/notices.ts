@@ -8,7 +8,6 @@ export type NoticeKind =
   | 'possible totals'
   | 'columns with mixed types'
   | 'duplicate keys'
-  | 'generated IDs'
   | 'members without a field'
   | 'unusual keys'
   | 'unusual values'

@@ -20,7 +20,7 @@ import { checkRow, type Row } from './row.ts';
 import { TableChoice } from './tables.ts';
 import { modelJsonRows, startsWithTable } from './typed/json-rows.ts';
 import type { ModelOptions } from './typed/model-table.ts';
-import { createRowIds } from './typed/row-ids.ts';
+import { RowIds } from './typed/row-ids.ts';
 import { TimeZone } from './typed/time-zone.ts';
 
 /**
@@ -42,7 +42,7 @@ const escapedJsonArray = /^\[\{.*\}, \\n \{"/;
 const modelFlags = ['time-zone', 'dst', 'null', 'list-separator', 'list-quotes'];
 
 /** Returns a reader that detects JSON or CSV from the first character, unless `--format` is set. */
-export function createRowReader(flags: Flags): RowReader {
+export function createRowReader(flags: Flags, ids = new RowIds()): RowReader {
   const encodingName = stringFlag(flags, 'encoding');
   const encoding = encodingName === undefined ? undefined : resolveEncoding(encodingName);
   const wrapping = choiceFlag(flags, 'unwrap', ['dynamodb', 'mongodb']);
@@ -67,8 +67,12 @@ export function createRowReader(flags: Flags): RowReader {
       if (wrapping && !isJson)
         throw new UsageError('--unwrap applies to JSON, but the file is CSV.');
       const options = { ...csv, wrapping, notify };
-      const model = shape && { ...options, ...typed, shape, nextId: createRowIds(shape, notify) };
-      const rows = isJson ? readJson(peeked, options, model) : csvRows(peeked, options, model);
+      const read = isJson ? readJson : csvRows;
+      const rows = shape
+        ? ids.pass(shape, (nextId) =>
+            read(peeked, options, { ...options, ...typed, shape, nextId }),
+          )
+        : read(peeked, options, undefined);
       for await (const row of rows) {
         if (row.versions.length > 0) checkRow(row);
         yield row;

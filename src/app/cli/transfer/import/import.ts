@@ -1,4 +1,4 @@
-import { integerFlag, type Flags } from '../../args.ts';
+import { integerFlag, stringFlag, type Flags } from '../../args.ts';
 import type { CliContext } from '../../context.ts';
 import { createDataClient } from '../../data/data-client.ts';
 import { isHumanOutput } from '../../data/entry-format.ts';
@@ -8,6 +8,7 @@ import { formatCount, formatQuantity, createProgressLine } from '../../output/pr
 import { Notices, type Notify } from '../notices.ts';
 import { choiceFlag, createRowReader } from '../row-reader.ts';
 import type { Row } from '../row.ts';
+import { RowIds } from '../typed/row-ids.ts';
 import { AbsentFields } from './absent-fields.ts';
 import { splitIntoBatches } from './batches.ts';
 import { checkFile, type CheckedFile } from './check-file.ts';
@@ -27,7 +28,9 @@ export async function importCommand(
   const duplicates = choiceFlag(flags, 'duplicates', ['reject', 'last']);
   const spool = new Spool();
   const source = openSource(file, ctx, spool);
-  const read = createRowReader(flags);
+  const givenImportId = stringFlag(flags, 'import-id');
+  const ids = new RowIds(givenImportId);
+  const read = createRowReader(flags, ids);
   const destination = await resolveDestination(createDataClient(flags, ctx), keyspace);
   const { shape, client } = destination;
   const display = createProgressLine(ctx);
@@ -58,8 +61,10 @@ export async function importCommand(
     // Reading is much faster than writing, so a first pass finds all file errors, including a bad gzip checksum, before
     // any write.
     const checked = await check(notices, parents);
-    // The first rows were checked as if they kept a field that a later row names.
-    if (absent?.hasShrunk) await check(new Notices(() => undefined), newParents());
+    const newImportId = givenImportId === undefined ? ids.importId : undefined;
+    if (newImportId) ctx.printErr(describeImportId(newImportId));
+    // Rows were checked without their final IDs, or as if they kept a field that a later row names.
+    if (newImportId || absent?.hasShrunk) await check(new Notices(() => undefined), newParents());
     if (flags['dry-run'] === true) {
       ctx.print(formatCheck(checked, notices, isHumanOutput(flags, ctx)));
       return exitCodes.ok;
@@ -118,6 +123,10 @@ async function writeFile(
   );
   if (error) throw error;
   return exitCodes.interrupted;
+}
+
+function describeImportId(id: string): string {
+  return `Rows without an ID get a generated one. Repeating this import adds nothing, but any other file adds all such rows. If you correct this file or append to it, import it with --import-id ${id}.\n`;
 }
 
 const conflictAdvice =

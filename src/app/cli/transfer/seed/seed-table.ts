@@ -96,11 +96,8 @@ export class SeedTable {
     return unwritten;
   }
 
-  readonly #notify: Notify = (kind, line, markedProblem) => {
-    // A seed is imported once, so generated IDs need no warning.
-    if (kind !== 'generated IDs')
-      this.#options.ctx.printErr(`${this.#describe({ line, markedProblem })}\n`);
-  };
+  readonly #notify: Notify = (_kind, line, markedProblem) =>
+    this.#options.ctx.printErr(`${this.#describe({ line, markedProblem })}\n`);
 
   /** Returns the messages of an error that records have caused, and rethrows any other error. */
   #explain(error: unknown): readonly string[] {

@@ -177,7 +177,7 @@ export class ModelTable {
     const json = this.#toJson(record, this.#options.shape.fields) ?? '{}';
     if (hasNoKey) {
       const cells = inputs.map((input, index) => [this.#names[index], plainText(input)]);
-      row.key = this.#options.nextId({ line, cells, json });
+      row.key = this.#options.nextId({ cells, json });
     }
     return { ...row, versions: [json], ...expiry };
   }

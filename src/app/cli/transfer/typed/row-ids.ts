@@ -1,25 +1,49 @@
-import { hash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import type { RecordShape } from '../../../../data/models/model.ts';
 import { prefixOfRecord } from '../../../../data/models/partition.ts';
-import type { Notify } from '../notices.ts';
+import type { Row } from '../row.ts';
 
 /** Returns the ID for the next row that has none. `cells` are the row as the file has it, and `json` is its record. */
-export type NextId = (row: { line: number; cells: unknown; json: string }) => string;
+export type NextId = (row: { cells: unknown; json: string }) => string;
 
 /**
- * Generates the IDs of a model with `partitionBy` for one pass over a file. An ID depends only on the row's position and
- * cells, so a repeated or resumed import reaches the same records, also after a push has changed a default. The
- * position keeps equal rows apart, and sorts the records of a partition as in the file.
+ * Generates the IDs that one file lacks, in a model with `partitionBy`. An ID depends only on the import ID and on the
+ * row's position and cells, so a repeated import reaches the same records, also after a push has changed a default. The
+ * position separates equal rows of one file, and the import ID those of different files.
  */
-export function createRowIds(shape: RecordShape, notify: Notify): NextId {
-  let position = 0;
-  return ({ line, cells, json }) => {
-    if (position === 0) notify('generated IDs', line, notice);
-    const order = (position++).toString(16).padStart(12, '0');
-    const digest = hash('sha256', JSON.stringify(cells)).slice(0, 32);
-    return `${prefixOfRecord(shape, json)}${order}-${digest}`;
-  };
-}
+export class RowIds {
+  #importId: string | undefined;
+  #hasGenerated = false;
 
-const notice =
-  'a row without an ID gets one from its position and its values. Repeating the import adds nothing, but a row that has changed or moved becomes another record.';
+  /** The default import ID is a digest of all rows. The first pass computes it, so the IDs of that pass are not final. */
+  constructor(importId?: string) {
+    this.#importId = importId;
+  }
+
+  /** Undefined if every row has its own ID. Read it after a complete pass. */
+  get importId(): string | undefined {
+    return this.#hasGenerated ? this.#importId : undefined;
+  }
+
+  /** Reads the file once. */
+  pass(shape: RecordShape, read: (nextId: NextId) => AsyncIterable<Row>): AsyncIterable<Row> {
+    let position = 0;
+    const rows = read(({ cells, json }) => {
+      this.#hasGenerated = true;
+      const order = (position++).toString(16).padStart(12, '0');
+      const digest = hash('sha256', JSON.stringify([this.#importId, cells])).slice(0, 32);
+      return `${prefixOfRecord(shape, json)}${order}-${digest}`;
+    });
+    const needsDigest = shape.partitionBy !== undefined && this.#importId === undefined;
+    return needsDigest ? this.#digest(rows) : rows;
+  }
+
+  async *#digest(rows: AsyncIterable<Row>): AsyncGenerator<Row, void, void> {
+    const digest = createHash('sha256');
+    for await (const row of rows) {
+      digest.update(`${row.key}\0`);
+      yield row;
+    }
+    this.#importId = digest.digest('hex').slice(0, 16);
+  }
+}
