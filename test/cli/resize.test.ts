@@ -2,13 +2,14 @@ import { expect, test } from '@jest/globals';
 import { resize } from '../../src/app/cli/server/resize.ts';
 import { StoreError } from '../../src/base/errors.ts';
 import { systemClock } from '../../src/base/runtime/clock.ts';
+import { markAutomatic } from '../../src/data/topology/record.ts';
 import { startMemoryEdge } from '../support/edge.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
 
 const clock = { ...systemClock, sleep: () => systemClock.sleep(1) };
 
 /** Starts a gateway whose topology changes finish after one poll. */
-async function gatewayOver(members, { change, rejection } = {}) {
+async function gatewayOver(members, { change, plan = 'p', rejection } = {}) {
   const state = { members, change, actions: [] };
   const view = (wanted, more) => ({
     ...{ plan: 'p', epoch: 2, stage: 'COPYING', isPaused: false, isCancelled: false },
@@ -23,7 +24,7 @@ async function gatewayOver(members, { change, rejection } = {}) {
       ...more,
     },
   });
-  if (change) state.change = view(change);
+  if (change) state.change = view(change, { plan });
   let planned;
   const topology = {
     plan: async ({ add, remove }) => {
@@ -92,6 +93,18 @@ test('first cancels a leftover change to different replicas', async () => {
     ['cancel', 'ab'],
     ['started', output],
   ]);
+});
+
+test.each([
+  [
+    ['a', 'b'],
+    ['moved', ['ab'], ['started']],
+  ],
+  [['a'], ['unchanged', [], []]],
+])('neither cancels nor waits for a change of partitioner, given %j', async (members, expected) => {
+  const { plan } = markAutomatic({ change: { plan: 'p' } }).change;
+  const gateway = await gatewayOver(['a'], { change: ['a'], plan });
+  expect(await resized(gateway, members)).toEqual(expected);
 });
 
 test('reports a permanent rejection once and stops', async () => {

@@ -125,6 +125,10 @@ export function cancelChange(record: TopologyRecord): TopologyRecord | undefined
 /** The mark is in the plan's id, which gateways of every release preserve and show. */
 const automaticPrefix = 'auto-';
 
+export function isAutomatic({ plan }: Pick<TopologyChange, 'plan'>): boolean {
+  return plan.startsWith(automaticPrefix);
+}
+
 /** Marks the change in progress, if any, as one that no operator started. */
 export function markAutomatic(record: TopologyRecord): TopologyRecord {
   const { change } = record;
@@ -140,7 +144,7 @@ export function markAutomatic(record: TopologyRecord): TopologyRecord {
  */
 export function withoutAutomaticChange(record: TopologyRecord): TopologyRecord {
   const { change, ...rest } = record;
-  if (!change?.plan.startsWith(automaticPrefix)) return record;
+  if (!change || !isAutomatic(change)) return record;
   if (change.stage === 'NEW') return { ...rest, ranges: change.ranges };
   const undone = Object.entries(change.ranges ?? {}).flatMap(([id, next]) => {
     const to = partitionerOfRanges(next);

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../base/runtime/clock.ts';
+import { isAutomatic } from '../../../data/topology/record.ts';
 import { changeFields, type ChangeData } from '../admin/topology-format.ts';
 import { queryGateway, RejectedError } from '../client/graphql-client.ts';
 
@@ -46,8 +47,8 @@ export async function resize(options: ResizeOptions): Promise<ResizeOutcome> {
   while (!isStopping()) {
     try {
       const change = await fetchActiveChange(options);
-      // A queued change of partitioner keeps the members, and follows this move.
-      if (change && !change.queued) {
+      // A queued or automatic change keeps the members, and yields to this move. Canceling it could undo a push.
+      if (change && !change.queued && !isAutomatic(change)) {
         reportStart();
         if (change.waitsFor && change.waitsFor !== waitsFor)
           print(`The data move is blocked: ${change.waitsFor}\n`);
