@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { StoreError } from '../../../src/base/errors.ts';
 import { partitionPrefix } from '../../../src/data/models/partition.ts';
 import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
 import { fakeSchemas, pushedSchema } from '../../gateway/models/models-edge.ts';
@@ -270,9 +271,8 @@ describe('a partitioned model', () => {
   });
 
   test('the import ID depends only on the rows, and continues with a longer file', async () => {
-    const text = linesOf('log', 'ab');
     const file = join(folder, 'saved.csv.gz');
-    writeFileSync(file, gzipSync(`\ufeff${text.replaceAll('\n', '\r\n')}`));
+    writeFileSync(file, gzipSync('\ufefftext,roomId\r\na,log\r\nb,log\r\n'));
     const { err } = await run('WRITER', 'import', 'Line', file);
     const [, id] = /--import-id (\w+)/.exec(err);
     for (const [texts, options, counts] of [
@@ -282,6 +282,17 @@ describe('a partitioned model', () => {
     ])
       expect(await load('WRITER', 'Line', linesOf('log', texts), ...options)).toMatchObject(counts);
     expect(await textsIn('log')).toEqual([...'aabbc']);
+  });
+
+  test('an import that stops says how to continue with a corrected file', async () => {
+    beforeWrite = () => Promise.reject(new StoreError('FORBIDDEN', 'Refused.'));
+    const message = await load('WRITER', 'Line', linesOf('stop', 'ab'));
+    const [, id] = /Refused.*--import-id (\w+)/s.exec(message);
+    expect(await load('WRITER', 'Line', linesOf('stop', 'ac'), '--import-id', id)).toMatchObject({
+      importId: id,
+    });
+    expect(await load('WRITER', 'Line', linesOf('stop', 'ab'))).toMatchObject({ importId: id });
+    expect(await textsIn('stop')).toEqual([...'abc']);
   });
 
   test('every form of export keeps its IDs', async () => {

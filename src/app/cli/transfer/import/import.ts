@@ -61,15 +61,16 @@ export async function importCommand(
     // Reading is much faster than writing, so a first pass finds all file errors, including a bad gzip checksum, before
     // any write.
     const checked = await check(notices, parents);
-    const newImportId = givenImportId === undefined ? ids.importId : undefined;
-    if (newImportId) ctx.printErr(describeImportId(newImportId));
+    const { importId } = ids;
+    const hasNewIds = importId !== undefined && importId !== givenImportId;
+    if (hasNewIds) ctx.printErr(`${generatedIdsNotice} ${importIdAdvice(importId)}\n`);
     // Rows were checked without their final IDs, or as if they kept a field that a later row names.
-    if (newImportId || absent?.hasShrunk) await check(new Notices(() => undefined), newParents());
+    if (hasNewIds || absent?.hasShrunk) await check(new Notices(() => undefined), newParents());
     if (flags['dry-run'] === true) {
       ctx.print(formatCheck(checked, notices, isHumanOutput(flags, ctx)));
       return exitCodes.ok;
     }
-    const pass = { rows: readRows(), checked, parents, skip, destination, notices };
+    const pass = { rows: readRows(), checked, parents, skip, destination, notices, importId };
     return await writeFile(pass, flags, ctx);
   } finally {
     notices.printTotals();
@@ -84,11 +85,12 @@ interface WritePass {
   readonly skip: number;
   readonly destination: Destination;
   readonly notices: Notices;
+  readonly importId: string | undefined;
 }
 
 /** Writes the rows and reports the counts, also if it fails or is interrupted. Returns the exit code. */
 async function writeFile(
-  { rows, checked, parents, skip, destination, notices }: WritePass,
+  { rows, checked, parents, skip, destination, notices, importId }: WritePass,
   flags: Flags,
   ctx: CliContext,
 ): Promise<number> {
@@ -112,7 +114,13 @@ async function writeFile(
   const { written, kept, expired, conflicts, unknown, finishedRows } = progress;
   const replaced = checked.duplicates.count;
   const unwritten = checked.rows - replaced - written - kept - expired - conflicts - unknown;
-  const summary = { ...progress, replaced, unwritten, skipped: notices.count('skipped rows') };
+  const summary = {
+    ...progress,
+    replaced,
+    unwritten,
+    importId,
+    skipped: notices.count('skipped rows'),
+  };
   ctx.print(formatSummary(summary, isHumanOutput(flags, ctx)));
   if (destination.mode === 'last-write-wins' && written > 0) printErr(lastWriteWinsNotice);
   if (conflicts > 0) printErr(conflictAdvice);
@@ -121,12 +129,16 @@ async function writeFile(
   printErr(
     `Stopped after storing ${formatQuantity(written + kept, 'row')}${doubt}. To resume, add --skip ${skip + finishedRows}, or repeat the command; unchanged keys are not rewritten.\n`,
   );
+  if (error && importId) error.message += `\n${importIdAdvice(importId)}`;
   if (error) throw error;
   return exitCodes.interrupted;
 }
 
-function describeImportId(id: string): string {
-  return `Rows without an ID get a generated one. Repeating this import adds nothing, but any other file adds all such rows. If you correct this file or append to it, import it with --import-id ${id}.\n`;
+const generatedIdsNotice =
+  'Rows without an ID get a generated one. Repeating this import adds nothing, but any other file adds all such rows.';
+
+function importIdAdvice(id: string): string {
+  return `If you correct this file or append to it, import it with --import-id ${id}, or its rows are added again.`;
 }
 
 const conflictAdvice =
@@ -149,6 +161,7 @@ interface Summary extends Progress {
   readonly skipped: number;
   /** Rows that were refused or not sent, because the import stopped. */
   readonly unwritten: number;
+  readonly importId: string | undefined;
 }
 
 function formatSummary(summary: Summary, isText: boolean): string {
@@ -157,7 +170,8 @@ function formatSummary(summary: Summary, isText: boolean): string {
     const optional = Object.entries({ skipped, conflicts, unknown, unwritten }).filter(
       ([, count]) => count > 0,
     );
-    return `${JSON.stringify({ written, kept, expired, replaced, ...Object.fromEntries(optional) })}\n`;
+    const counts = { written, kept, expired, replaced, ...Object.fromEntries(optional) };
+    return `${JSON.stringify({ ...counts, importId: summary.importId })}\n`;
   }
   const parts = [
     `Imported ${formatQuantity(written, 'key')}`,

@@ -3,8 +3,8 @@ import type { RecordShape } from '../../../../data/models/model.ts';
 import { prefixOfRecord } from '../../../../data/models/partition.ts';
 import type { Row } from '../row.ts';
 
-/** Returns the ID for the next row that has none. `cells` are the row as the file has it, and `json` is its record. */
-export type NextId = (row: { cells: unknown; json: string }) => string;
+/** Returns the ID for the next row that has none. `cells` are its named values, in any order, and `json` is its record. */
+export type NextId = (row: { cells: readonly unknown[]; json: string }) => string;
 
 /**
  * Generates the IDs that one file lacks, in a model with `partitionBy`. An ID depends only on the import ID and on the
@@ -31,7 +31,8 @@ export class RowIds {
     const rows = read(({ cells, json }) => {
       this.#hasGenerated = true;
       const order = (position++).toString(16).padStart(12, '0');
-      const digest = hash('sha256', JSON.stringify([this.#importId, cells])).slice(0, 32);
+      const values = cells.map((cell) => JSON.stringify(cell)).sort();
+      const digest = hash('sha256', JSON.stringify([this.#importId, values])).slice(0, 32);
       return `${prefixOfRecord(shape, json)}${order}-${digest}`;
     });
     const needsDigest = shape.partitionBy !== undefined && this.#importId === undefined;
