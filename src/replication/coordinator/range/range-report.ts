@@ -79,12 +79,11 @@ function classifyRangeError(
   return new StoreError('READ_TIMEOUT', message, { ...details, received });
 }
 
-/** Returns the counts of the region that lacks its majority, if there is one, and otherwise those of all replicas. */
+/** Returns the counts of the first region or set of primaries that lacks its quorum, or else those of all replicas. */
 function shortageOf({ conditions, required }: RangeQuorum, sources: readonly RangeSource[]) {
   const alive = sources.filter(({ state }) => state !== 'FAILED');
   const ready = sources.filter(({ state }) => state === 'READY');
-  const regional = conditions.filter(({ region }) => region !== undefined);
-  const short = unmetGroup(regional, isAmong(alive)) ?? unmetGroup(regional, isAmong(ready));
+  const short = unmetGroup(conditions, isAmong(alive)) ?? unmetGroup(conditions, isAmong(ready));
   const count = (among: readonly RangeSource[]): number =>
     (short?.replicas.filter(isAmong(among)) ?? among).length;
   const counts = { alive: count(alive), received: count(ready) };
