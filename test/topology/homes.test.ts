@@ -229,12 +229,15 @@ describe('a push that names another partitioner', () => {
       bench.replica(lost).all('down');
       await bench.clock.advance(5_000);
       await bench.run(Promise.all(ids.map((id) => here.put('Note', id, { n: 1 }))));
+      const blocker = async () => (await bench.run(administration.change()))?.waitsFor;
+      await bench.clock.advance(5_000);
+      expect(await blocker()).toMatch(new RegExp(`${lost} .*--accept-loss$`));
       const replace = [{ old: lost, new: 'replica-6' }];
       const plan = await bench.run(
         administration.plan({ add: [], remove: [], replace, acceptLoss: true }),
       );
       await bench.run(administration.commit(plan.id));
-      await settle();
+      await settle(async () => expect(await blocker()).toBeUndefined());
       expect(manager.current.members.map(({ id }) => id)).not.toContain(lost);
       expect(administration.partitionerOf(await keyspace())).toBe('CONSISTENT_HASH');
       const { edges } = await bench.run(
@@ -297,4 +300,29 @@ describe('a push that names another partitioner', () => {
     expect(message).toContain('cannot change from RANGE to MODULO_HASH, because only RANGE and');
     expect(message).toContain('Line 2, column 6');
   });
+});
+
+test('a failed list counts only the replicas of the keys that lack a quorum', async () => {
+  const { bench, here, push, fill } = await cluster(12);
+  await push(model('Note', hashed));
+  await fill();
+  for (const id of ['replica-1', 'replica-2']) bench.replica(id).all('down');
+  const listing = here.store.range({ tenant: 't' }, { keyspace: 'Note', first: 100 }, {});
+  await expect(bench.run(listing)).rejects.toMatchObject({
+    code: 'QUORUM_UNAVAILABLE',
+    details: { required: 2, alive: 1 },
+  });
+});
+
+test('the canceled removal of a lost replica says what it needs', async () => {
+  const { bench, topology } = await cluster(4);
+  const { administration } = topology;
+  bench.replica('replica-4').all('down');
+  await bench.clock.advance(5_000);
+  const request = { add: [], remove: ['replica-4'], replace: [], acceptLoss: true };
+  const plan = await bench.run(administration.plan(request));
+  expect((await bench.run(administration.commit(plan.id))).notes).toEqual([]);
+  expect((await bench.run(administration.cancel())).notes).toEqual([
+    expect.stringMatching(/replica-4.*empty database/),
+  ]);
 });

@@ -74,7 +74,11 @@ export function changeView(
     partitionsMoving: countMovingPartitions(record, change.members, factor),
     ...{ done, waitsFor, progress: report },
     minutesLeft: isTimed ? minutesLeft(report?.workedMs, done) : undefined,
-    notes: [...describeMissingReplicas(gateways, needed), ...describeQueue(record)],
+    notes: [
+      ...describeMissingReplicas(gateways, needed),
+      ...(isCancelled ? lost.map(describeRollback) : []),
+      ...describeQueue(record),
+    ],
   };
 }
 
@@ -94,6 +98,10 @@ export function queuedView(
     waitsFor: unavailable.length > 0 ? blocker : undefined,
     notes: describeQueue(record),
   };
+}
+
+function describeRollback(lost: string): string {
+  return `The rollback needs "${lost}". If it is permanently lost, provide an empty database under its ID and URL`;
 }
 
 function describeQueue({ queued = {} }: TopologyRecord): readonly string[] {

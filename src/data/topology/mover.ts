@@ -22,7 +22,7 @@ import { changedCopies, recordCopies } from './copy-changes.ts';
 import type { MoveThrottle } from './move-throttle.ts';
 import { includeLateKeyspaces } from './plan-regions.ts';
 import { keyspaceId } from './range-edits.ts';
-import { advanceChange, type TopologyRecord } from './record.ts';
+import { advanceChange, isAutomatic, type TopologyRecord } from './record.ts';
 import { adoptedWithinMs, type TopologyManager } from './topology-manager.ts';
 
 export interface MoverDeps {
@@ -78,13 +78,12 @@ class Superseded extends Error {}
 export class Mover {
   readonly #deps: MoverDeps;
   readonly lease: Lease;
-  /** The reason the change is blocked, for operators; '' if it is not blocked. */
-  waitsFor = '';
   /** Totals across all changes since this gateway started. */
   readonly copied = { keys: 0, bytes: 0 };
   /** Ring steps completed in the stage with this epoch, across all keyspaces. */
   readonly steps = { epoch: 0, done: 0, of: 0 };
   #plan = '';
+  #blocker = { epoch: 0, reason: '' };
   #lastLoggedReason = '';
   readonly #onCopied = (keys: number, bytes: number): void => {
     this.copied.keys += keys;
@@ -107,6 +106,12 @@ export class Mover {
   /** True while this gateway is the one that moves the data. */
   get isActive(): boolean {
     return this.#hasWork && this.lease.isHeld;
+  }
+
+  /** The reason that the current stage is blocked, for operators; '' if it is not blocked. */
+  get waitsFor(): string {
+    const { epoch, reason } = this.#blocker;
+    return epoch === this.#deps.manager.current?.epoch ? reason : '';
   }
 
   start(): Loop {
@@ -136,12 +141,12 @@ export class Mover {
   async #runStage(record: TopologyRecord, stage: MoveStage): Promise<void> {
     const { manager } = this.#deps;
     try {
-      this.#setBlocker(await this.#doStageWork(record, stage));
+      this.#setBlocker(record, await this.#doStageWork(record, stage));
     } catch (error) {
-      this.#setBlocker(error instanceof Superseded ? '' : describeError(error));
+      this.#setBlocker(record, error instanceof Superseded ? '' : describeError(error));
       return;
     }
-    if (this.waitsFor !== '') return;
+    if (this.#blocker.reason !== '') return;
     if (stage === 'NEW') await this.#saveReplicationFactors(record);
     await manager.change((latest) =>
       isRunningIn(record.epoch, latest) ? advanceChange(latest) : undefined,
@@ -209,12 +214,11 @@ export class Mover {
         ids.add(member.id);
       }),
     );
-    const advice =
-      this.#deps.manager.current?.change?.stage === 'NEW' ? '' : ' or cancel the change';
+    const advice = adviceWhenBlocked(this.#deps.manager.current?.change);
     const unfenced = members.flatMap(({ id }, index) => {
       const outcome = results[index];
       if (outcome?.status !== 'rejected') return [];
-      return [`${id} is not ready (${reasonOf(outcome.reason)}): fix the cause${advice}`];
+      return [`${id} is not ready (${reasonOf(outcome.reason)}): ${advice}`];
     });
     return unfenced.join('; ');
   }
@@ -223,7 +227,7 @@ export class Mover {
   async *#keyspaces(epoch: number): AsyncGenerator<[RepairKeyspace, Required<WalkOptions>]> {
     const { clock, keyspaces, manager, throttle } = this.#deps;
     const throttleOrAbort = async (workedMs: number, rows: number): Promise<void> => {
-      this.waitsFor = '';
+      this.#blocker = { epoch, reason: '' };
       await throttle.wait(workedMs, rows);
       if (!this.isActive || !isRunningIn(epoch, manager.current)) throw new Superseded();
     };
@@ -294,12 +298,19 @@ export class Mover {
     return [...blockers].join('; ');
   }
 
-  #setBlocker(reason: string): void {
+  #setBlocker({ epoch }: TopologyRecord, reason: string): void {
     if (reason !== '' && reason !== this.#lastLoggedReason)
       this.#deps.log.warn({ reason }, 'topology change is blocked; requests are still served');
     this.#lastLoggedReason = reason;
-    this.waitsFor = reason;
+    this.#blocker = { epoch, reason };
   }
+}
+
+/** Canceling an automatic change would not help, because the rollback needs the replica too. */
+function adviceWhenBlocked(change: TopologyRecord['change']): string {
+  if (change && isAutomatic(change))
+    return 'fix the cause or, if it is permanently lost, replace it with --accept-loss';
+  return change?.stage === 'NEW' ? 'fix the cause' : 'fix the cause or cancel the change';
 }
 
 function isRunningIn(epoch: number, record: TopologyRecord | undefined): boolean {
