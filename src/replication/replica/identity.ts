@@ -41,7 +41,7 @@ export interface ReplicaIdentity {
   readonly minGatewayLevel?: number;
   /** Settings of the database that are unsafe or slow, each with its fix. Absent for in-memory replicas. */
   readonly warnings?: readonly string[];
-  /** Changes whenever the server restarts. */
+  /** Changes whenever the server restarts, or another database takes this one's place. */
   readonly boot: string;
   /** The server that the database is on now. `recordedLocation` is the one stored at the last status change. */
   readonly location: ServerLocation;
@@ -109,15 +109,16 @@ export interface IdentityStore {
   readonly watermark: bigint;
   /**
    * Hook that runs on each new data path connection before it is used. It resolves to the identity, which it may have
-   * changed. If it rejects, the waiting calls fail with that error.
+   * changed. If it rejects, the waiting calls fail with that error. Connections close once `latest` is of another
+   * instance (see `isSameInstance`), so the next call runs the hook again.
    */
   verify: ((identity: ReplicaIdentity, deadlineMs: number) => Promise<ReplicaIdentity>) | undefined;
   readIdentity(options: CallOptions): Promise<ReplicaIdentity>;
   /** Reads the database's wall clock, in Unix ms. Absent if the replica has no independent clock. */
   readClock?(options: CallOptions): Promise<number>;
   changeStatus(change: StatusChange, options: CallOptions): Promise<boolean>;
-  /** Increments the heartbeat and returns it. Returns undefined if the incarnation has changed. */
-  bumpHeartbeat(incarnation: string, options: CallOptions): Promise<number | undefined>;
+  /** Increments the heartbeat and returns it. Returns undefined if the incarnation or the boot has changed. */
+  bumpHeartbeat(expected: ReplicaIdentity, options: CallOptions): Promise<number | undefined>;
   /** Returns the levels of the connected gateways. In-memory replicas omit this method and the next. */
   connectedLevels?(options: CallOptions): Promise<readonly number[]>;
   /** Stops gateways below `level` from starting or writing, and refreshes `latest`. Never lowers the level. */
@@ -144,6 +145,11 @@ export interface IdentityStore {
   getMaxBallot(options: CallOptions): Promise<number>;
   getProposerNumbers(options: CallOptions): Promise<readonly ProposerNumber[]>;
   saveProposerNumbers(numbers: readonly ProposerNumber[], options: CallOptions): Promise<void>;
+}
+
+/** Reports whether two identities are of one incarnation, with no restart or move between them. */
+export function isSameInstance(a: ReplicaIdentity, b: ReplicaIdentity | undefined): boolean {
+  return a.incarnation === b?.incarnation && a.boot === b.boot;
 }
 
 export function newerObservation(a: Observation | undefined, b: Observation): Observation {

@@ -51,8 +51,8 @@ export class IdentityClient implements IdentityStore {
   changeStatus(standing: StatusChange, options: CallOptions): Promise<boolean> {
     return this.#ask('become', (register) => register.changeStatus(standing, options), options);
   }
-  bumpHeartbeat(incarnation: string, options: CallOptions): Promise<number | undefined> {
-    return this.#ask('beat', (register) => register.bumpHeartbeat(incarnation, options), options);
+  bumpHeartbeat(expected: ReplicaIdentity, options: CallOptions): Promise<number | undefined> {
+    return this.#ask('beat', (register) => register.bumpHeartbeat(expected, options), options);
   }
   resume(options: CallOptions): Promise<void> {
     return this.#ask('resume', (register) => register.resume(options), options);

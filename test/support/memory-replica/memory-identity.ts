@@ -148,8 +148,8 @@ export class MemoryIdentity implements IdentityStore {
     return true;
   }
 
-  async bumpHeartbeat(incarnation: string): Promise<number | undefined> {
-    if (incarnation !== this.#state.incarnation) return undefined;
+  async bumpHeartbeat({ incarnation, boot }: ReplicaIdentity): Promise<number | undefined> {
+    if (incarnation !== this.#state.incarnation || boot !== String(this.boot)) return undefined;
     this.#state.heartbeat += 1;
     return this.#state.heartbeat;
   }

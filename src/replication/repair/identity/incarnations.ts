@@ -1,6 +1,7 @@
 import { minLevelOf } from '../../replica/gateway-level.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import {
+  isSameInstance,
   newerObservation,
   type RepairCause,
   type ReplicaIdentity,
@@ -43,8 +44,8 @@ const healthyHoldersPerZone = 3;
  */
 export class Incarnations {
   readonly #deps: IncarnationsDeps;
-  /** The incarnation and server boot that passed examination, by replica id. */
-  readonly #examined = new Map<string, string>();
+  /** The identity that last passed examination, by replica id. */
+  readonly #examined = new Map<string, ReplicaIdentity>();
   readonly #running = new Map<string, Promise<ReplicaIdentity>>();
   /** The latest observation of each replica by any gateway. */
   readonly #observations = new Map<string, Observation>();
@@ -125,30 +126,22 @@ export class Incarnations {
     identity: ReplicaIdentity,
     deadlineMs: number,
   ): Promise<ReplicaIdentity> {
-    const bootId = bootIdOf(identity);
-    if (this.#examined.get(replica.id) === bootId) return Promise.resolve(identity);
-    const running = this.#running.get(`${replica.id} ${bootId}`);
+    if (isSameInstance(identity, this.#examined.get(replica.id))) return Promise.resolve(identity);
+    const key = `${replica.id} ${identity.incarnation} ${identity.boot}`;
+    const running = this.#running.get(key);
     if (running) return running;
-    const examination = this.#verify(replica, identity, deadlineMs).finally(() =>
-      this.#running.delete(`${replica.id} ${bootId}`),
-    );
-    this.#running.set(`${replica.id} ${bootId}`, examination);
+    const examination = this.#verify(replica, deadlineMs).finally(() => this.#running.delete(key));
+    this.#running.set(key, examination);
     return examination;
   }
 
-  async #verify(
-    replica: GuardedReplica,
-    first: ReplicaIdentity,
-    deadlineMs: number,
-  ): Promise<ReplicaIdentity> {
+  async #verify(replica: GuardedReplica, deadlineMs: number): Promise<ReplicaIdentity> {
     const others = this.#deps.replicas.filter((other) => other !== replica);
-    const localObservation = localObservationOf(replica, first);
     await this.#fetchObservations(others, deadlineMs);
-    if (localObservation) this.#learn([localObservation]);
     for (let attempt = 1; attempt <= maxAttempts; attempt += 1) {
       // Take the observation first. If the replica advanced after its identity was read, a later observation would look
       // like data loss.
-      const lastObservation = this.#observations.get(replica.id);
+      const lastObservation = this.#lastObservationOf(replica);
       const identity = await replica.identityStore.readIdentity({ deadlineMs });
       const otherIdentities = others.map(({ id, identityStore }) => ({
         id,
@@ -284,7 +277,7 @@ export class Incarnations {
 
   #accept(replica: GuardedReplica, identity: ReplicaIdentity): ReplicaIdentity {
     this.#cluster ??= identity.cluster;
-    this.#examined.set(replica.id, bootIdOf(identity));
+    this.#examined.set(replica.id, identity);
     replica.setStatus(identity);
     return identity;
   }
@@ -303,9 +296,10 @@ export class Incarnations {
     const isAccepted = replica.state !== 'REPAIRING' && latest.status === 'admitted';
     if (isAccepted && !isAhead) return;
     const identity = await identityStore.readIdentity({ deadlineMs });
-    if (this.#examined.get(id) !== bootIdOf(identity)) return; // Examined on reconnect.
-    if (findDataLoss(identity, lastObservation) === undefined) this.#accept(replica, identity);
-    else await this.#verify(replica, identity, deadlineMs);
+    // A new instance is examined when the data path connects, and no read makes it connect to a REPAIRING replica.
+    if (!isSameInstance(identity, this.#examined.get(id))) await replica.ping({ deadlineMs });
+    else if (findDataLoss(identity, lastObservation) === undefined) this.#accept(replica, identity);
+    else await this.#verify(replica, deadlineMs);
   }
 
   /**
@@ -314,18 +308,33 @@ export class Incarnations {
    */
   async #observe(replica: GuardedReplica, deadlineMs: number): Promise<Observation[]> {
     const { id, identityStore, healthState } = replica;
-    const { latest, watermark } = identityStore;
-    const lastObservation = this.#observations.get(id);
-    if (!latest) return [];
-    const { incarnation, location } = latest;
-    const isSame = lastObservation?.incarnation === incarnation;
-    const xid = isSame && lastObservation.xid > watermark ? lastObservation.xid : watermark;
-    if (isSame && xid === lastObservation.xid) return [];
-    const before = isSame ? lastObservation.heartbeat : latest.heartbeat;
-    const beat =
-      healthState === 'DOWN' ? undefined : identityStore.bumpHeartbeat(incarnation, { deadlineMs });
-    const heartbeat = await Promise.resolve(beat).catch(() => undefined);
-    return [{ replica: id, incarnation, heartbeat: heartbeat ?? before, xid, ...location }];
+    const examined = this.#examined.get(id);
+    const progress = this.#progressOf(replica);
+    if (!examined || !progress) return [];
+    if (healthState === 'DOWN') return [progress];
+    // Only the examined instance may advance. A restored copy would otherwise catch up with its last observation.
+    const heartbeat = await identityStore
+      .bumpHeartbeat(examined, { deadlineMs })
+      .catch(() => undefined);
+    return [{ ...progress, heartbeat: heartbeat ?? progress.heartbeat }];
+  }
+
+  /** Returns what this gateway has seen of the examined database, unless the last observation has all of it. */
+  #progressOf({ id, identityStore }: GuardedReplica): Observation | undefined {
+    const { latest, watermark: xid } = identityStore;
+    const examined = this.#examined.get(id);
+    if (!examined || examined.incarnation !== latest?.incarnation) return undefined;
+    const { incarnation, heartbeat, location } = examined;
+    const last = this.#observations.get(id);
+    if (last?.incarnation === incarnation) return xid > last.xid ? { ...last, xid } : undefined;
+    return { replica: id, incarnation, heartbeat, xid, ...location };
+  }
+
+  /** Includes the writes that the replica has acknowledged to this gateway since the last heartbeat. */
+  #lastObservationOf(replica: GuardedReplica): Observation | undefined {
+    const last = this.#observations.get(replica.id);
+    const progress = this.#progressOf(replica);
+    return progress ? newerObservation(last, progress) : last;
   }
 
   #queueObservation(to: string, observation: Observation): void {
@@ -341,17 +350,4 @@ export class Incarnations {
         newerObservation(this.#observations.get(observation.replica), observation),
       );
   }
-}
-
-/** Returns an observation based on the writes that the replica acknowledged to this gateway. */
-function localObservationOf(
-  { id, identityStore }: GuardedReplica,
-  { incarnation, location }: ReplicaIdentity,
-): Observation | undefined {
-  const xid = identityStore.watermark;
-  return xid === 0n ? undefined : { replica: id, incarnation, heartbeat: 0, xid, ...location };
-}
-
-function bootIdOf({ incarnation, boot }: ReplicaIdentity): string {
-  return `${incarnation} ${boot}`;
 }

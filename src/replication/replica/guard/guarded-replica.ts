@@ -129,7 +129,7 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   async probeWrites(options: CallOptions): Promise<void> {
     const { latest } = this.identityStore;
     if (this.#acceptsWrites || !latest) return;
-    await this.identityStore.bumpHeartbeat(latest.incarnation, options);
+    await this.identityStore.bumpHeartbeat(latest, options);
     this.#acceptsWrites = true;
   }
   /** Records the result of verifying the database's identity. */

@@ -125,11 +125,11 @@ export class PostgresIdentity implements IdentityStore {
   }
 
   async bumpHeartbeat(
-    incarnation: string,
+    { incarnation, boot }: ReplicaIdentity,
     { deadlineMs }: CallOptions,
   ): Promise<number | undefined> {
     const query = { statement: sql.bumpHeartbeat, writes: true };
-    const [row] = await this.run(query, [incarnation], deadlineMs);
+    const [row] = await this.run(query, [incarnation, boot], deadlineMs);
     return row === undefined ? undefined : Number(row[0]);
   }
 
@@ -231,6 +231,7 @@ export class PostgresIdentity implements IdentityStore {
   #recordIdentity(identity: ReplicaIdentity): void {
     this.#logNewWarnings(identity);
     this.#latest = identity;
+    this.#options.shared?.onIdentified(identity);
     const { server, timeline } = identity.location;
     this.#locationQuery = { server: server !== '', timeline: timeline !== 0 };
   }

@@ -267,6 +267,7 @@ export class Batcher {
     } finally {
       metered.release();
       vacate(slot);
+      this.#shared.closeIfOutdated(slot);
       this.#shared.wakeWaiting();
       // Wait for the end of the tick, so that calls triggered by these responses join the next batch.
       this.#scheduleFlush();

@@ -1,4 +1,5 @@
 import type { Cancel, Clock } from '../../../../base/runtime/clock.ts';
+import { isSameInstance, type ReplicaIdentity } from '../../identity.ts';
 import type { Connection, Lane } from '../connection/connection.ts';
 import type { PendingCall } from './call-kind.ts';
 import { lateAfterMs } from './in-flight.ts';
@@ -50,6 +51,7 @@ export class SharedConnections {
   #window = { startMs: -Infinity, calls: 0 };
   #busyMs = -Infinity;
   #cancelSweep: Cancel | undefined;
+  #identity: ReplicaIdentity | undefined;
 
   constructor({ clock, isDistant = false }: { clock: Clock; isDistant?: boolean | undefined }) {
     this.#clock = clock;
@@ -116,6 +118,20 @@ export class SharedConnections {
     }
     this.#neededMs.set(connection, this.#clock.monotonicMs());
     this.#scheduleSweep();
+  }
+
+  onIdentified(identity: ReplicaIdentity): void {
+    this.#identity = identity;
+    for (const slot of this.openSlots) this.closeIfOutdated(slot);
+  }
+
+  /** Closes a free connection that was opened to another instance. Most calls on it would never notice the change. */
+  closeIfOutdated(slot: Slot): void {
+    const { connection, batch } = slot;
+    if (!connection || batch || !this.#identity) return;
+    if (isSameInstance(connection.identity, this.#identity)) return;
+    slot.connection = undefined;
+    void connection.close().catch(() => undefined);
   }
 
   onLost(connection: Connection): void {

@@ -15,6 +15,8 @@ const isRenumbered = `(
       coalesce((select top.xid >= pg_snapshot_xmax(pg_current_snapshot()) from changes top order by top.xid desc limit 1), false)
         or (select t.xid > pg_snapshot_xmax(pg_current_snapshot()) from changes_trimmed t))`;
 
+const startTime = 'extract(epoch from pg_postmaster_start_time())::text';
+
 /**
  * Builds the statement that reads the replica's identity on every new connection. It must reference something from the
  * newest migration, so that a database restored from an older schema fails here and is migrated again.
@@ -27,7 +29,7 @@ export function identify({ server, timeline }: LocationQuery): Statement {
     text: `
     select r.incarnation::text, extract(epoch from clock_timestamp()) * 1000, r.state,
       extract(epoch from clock_timestamp() - r.state_since) * 1000, r.repair_cause, r.cluster, r.name, r.fence,
-      pg_snapshot_xmax(pg_current_snapshot())::text, extract(epoch from pg_postmaster_start_time())::text,
+      pg_snapshot_xmax(pg_current_snapshot())::text, ${startTime},
       ${server ? `s.system_identifier || '/' || ${oid}` : `''`},
       ${timeline ? `('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int` : '0'},
       r.server, r.timeline, r.paused::text, ${isRenumbered}, r.epoch, r.min_gateway_level,
@@ -54,10 +56,13 @@ export const changeStatus: Statement = {
     returning 1`,
 };
 
+/** `$2` is a `boot`, which ends with the server's start time (see `parseIdentity`). */
 export const bumpHeartbeat: Statement = {
   name: 'quorate_beat',
   suitsAnyLane: true,
-  text: `update replica set fence = fence + 1 where incarnation = $1::uuid returning fence`,
+  text: `
+    update replica set fence = fence + 1
+    where incarnation = $1::uuid and ${startTime} = split_part($2, ' ', 2) returning fence`,
 };
 
 /**

@@ -53,7 +53,8 @@ export const importRows: Statement = {
       where c.digest = 0 and (excluded.pi = 0 or c.promised <= excluded.pi)
       returning 1
     )
-    select 1, (select count(*)::int from stored), in_time, true, case when in_time is null then ${negatedFence} else pg_current_xact_id()::text end,
+    select 1, (select count(*)::int from stored), in_time, true,
+      case when in_time is null then ${negatedFence} when exists (select from stored) then pg_current_xact_id()::text end,
       is_current
     from judged`,
 };

@@ -1,0 +1,120 @@
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { systemClock as clock } from '../../src/base/runtime/clock.ts';
+import { deadlineIn } from '../../src/base/runtime/deadline.ts';
+import { silentLog as log } from '../../src/base/runtime/log.ts';
+import { createMetrics } from '../../src/base/runtime/metrics.ts';
+import { systemRandom as random } from '../../src/base/runtime/random.ts';
+import { emptyCell } from '../../src/replication/causality/cell.ts';
+import { fullRing } from '../../src/replication/replica/buckets.ts';
+import { Incarnations } from '../../src/replication/repair/identity/incarnations.ts';
+import { GuardedReplica } from '../../src/replication/replica/guard/guarded-replica.ts';
+import { queryOnce, startTestCluster } from '../support/cluster.ts';
+import { eventually, openReplica } from '../support/store.ts';
+
+// No background loop runs here, so each test decides the order of heartbeats and connections.
+let cluster, database, replica, incarnations;
+const soon = () => deadlineIn(clock, 20_000);
+const beat = () => incarnations.heartbeat();
+const reconnect = () => eventually(() => database.ping(soon()));
+const storedHeartbeat = async () =>
+  (await cluster.query(replica.id, 'select fence from replica'))[0].fence;
+
+function write() {
+  const ref = { tenant: 'acme', storageName: 'carts', key: random.uuid() };
+  const next = { ...emptyCell, context: new Map([['actor', 1]]) };
+  return database.swap(ref, { expected: 0n, next }, soon());
+}
+
+/** Does what another gateway would, which leaves this one's connections open. */
+async function assignIncarnation(state) {
+  const sql = `update replica set incarnation = gen_random_uuid(), fence = fence + 1, state = $1
+    returning incarnation::text`;
+  return (await cluster.query(replica.id, sql, [state]))[0].incarnation;
+}
+
+async function copyDisk() {
+  const copy = await cluster.disks.copyDisk(replica.id);
+  await reconnect();
+  await eventually(write);
+  return () => cluster.disks.restoreDisk(replica.id, copy);
+}
+
+beforeEach(async () => {
+  cluster = await startTestCluster({ replicas: 1 });
+  database = openReplica(cluster.replicas[0]);
+  replica = new GuardedReplica(database, { clock, metrics: createMetrics() });
+  incarnations = new Incarnations({ clock, random, log, replicas: [replica], epoch: () => 1 });
+  await reconnect();
+  await write();
+  await beat();
+}, 120_000);
+afterEach(async () => {
+  await database.close();
+  await cluster.stop();
+});
+
+test('a replica that gets another incarnation during its repair votes once it is admitted', async () => {
+  await assignIncarnation('repairing');
+  await reconnect();
+  expect(replica.state).toBe('REPAIRING');
+  const incarnation = await assignIncarnation('admitted');
+  await eventually(async () => {
+    await beat();
+    expect([replica.state, replica.incarnation]).toEqual(['UP', incarnation]);
+  });
+}, 60_000);
+
+test('writes that a new incarnation acknowledges count toward its watermark', async () => {
+  await assignIncarnation('admitted');
+  await reconnect();
+  await write();
+  expect(replica.identityStore.watermark).toBeGreaterThan(0n);
+});
+
+test('a copy that lacks only the writes since the last heartbeat does not vote', async () => {
+  const restore = await copyDisk();
+  // The restored server may use a few transaction IDs by itself.
+  for (let nth = 0; nth < 50; nth += 1) await write();
+  expect(replica.state).toBe('UP');
+  await restore();
+  await reconnect();
+  expect(replica.state).toBe('REPAIRING');
+});
+
+test('a heartbeat does not advance a restored copy that has not been examined', async () => {
+  const restore = await copyDisk();
+  const copied = await storedHeartbeat();
+  await eventually(async () => {
+    await write();
+    await beat();
+    expect(await storedHeartbeat()).not.toBe(copied);
+  });
+  await write();
+  await restore();
+  replica.identityStore.verify = () => Promise.reject(new Error('no connection is free'));
+  for (let nth = 0; nth < 3; nth += 1) await beat();
+  expect(await storedHeartbeat()).toBe(copied);
+});
+
+test('a copy that replaces the database while its server keeps running does not vote', async () => {
+  const url = new URL(cluster.url(replica.id));
+  const name = url.pathname.slice(1);
+  const administer = (sql) => queryOnce(new URL('/template1', url).href, sql);
+  await administer(`alter database ${name} allow_connections false`);
+  await administer(
+    `select pg_terminate_backend(pid, 20000) from pg_stat_activity where datname = '${name}'`,
+  );
+  await administer(`create database restored template ${name}`);
+  await administer(`drop database ${name}`);
+  await administer(`alter database restored rename to ${name}`);
+  await reconnect();
+  expect(replica.state).toBe('REPAIRING');
+});
+
+test('a row copy that stores nothing leaves the watermark, because a crash may forget its ID', async () => {
+  const { watermark } = replica.identityStore;
+  const request = { tenant: 'acme', storageName: 'carts', tokens: fullRing, limit: 9, bytes: 1e6 };
+  const rows = await database.copyOut(request, soon());
+  expect([rows.count, await database.copyIn(rows, { ...soon(), epoch: 1 })]).toEqual([1, 0]);
+  expect(replica.identityStore.watermark).toBe(watermark);
+});
