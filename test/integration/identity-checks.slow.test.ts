@@ -16,13 +16,14 @@ let cluster, database, replica, incarnations;
 const soon = () => deadlineIn(clock, 20_000);
 const beat = () => incarnations.heartbeat();
 const reconnect = () => eventually(() => database.ping(soon()));
+const databaseName = () => new URL(cluster.url(replica.id)).pathname.slice(1);
 const storedHeartbeat = async () =>
   (await cluster.query(replica.id, 'select fence from replica'))[0].fence;
 
-function write() {
+function write(to = database) {
   const ref = { tenant: 'acme', storageName: 'carts', key: random.uuid() };
   const next = { ...emptyCell, context: new Map([['actor', 1]]) };
-  return database.swap(ref, { expected: 0n, next }, soon());
+  return to.swap(ref, { expected: 0n, next }, soon());
 }
 
 /** Does what another gateway would, which leaves this one's connections open. */
@@ -60,14 +61,17 @@ test('a replica that gets another incarnation during its repair votes once it is
   const incarnation = await assignIncarnation('admitted');
   await eventually(async () => {
     await beat();
-    expect([replica.state, replica.incarnation]).toEqual(['UP', incarnation]);
+    expect([replica.votes, replica.incarnation]).toEqual([true, incarnation]);
   });
 }, 60_000);
 
 test('writes that a new incarnation acknowledges count toward its watermark', async () => {
+  const identity = replica.identityStore.latest;
   await assignIncarnation('admitted');
   await reconnect();
   await write();
+  // A response on a connection to the former incarnation arrives late.
+  replica.identityStore.recordCommit(1n, { identity });
   expect(replica.identityStore.watermark).toBeGreaterThan(0n);
 });
 
@@ -90,16 +94,27 @@ test('a heartbeat does not advance a restored copy that has not been examined', 
     expect(await storedHeartbeat()).not.toBe(copied);
   });
   await write();
+  // A refused write makes each heartbeat probe the database too.
+  await cluster.query(
+    replica.id,
+    `alter database ${databaseName()} set default_transaction_read_only = on`,
+  );
+  await cluster.restart(replica.id);
+  await eventually(async () => {
+    await replica.probe(20_000);
+    await write(replica).catch(() => undefined);
+    expect(replica.acceptsWrites).toBe(false);
+  });
   await restore();
   replica.identityStore.verify = () => Promise.reject(new Error('no connection is free'));
+  await eventually(() => replica.identityStore.readIdentity(soon()));
   for (let nth = 0; nth < 3; nth += 1) await beat();
   expect(await storedHeartbeat()).toBe(copied);
 });
 
 test('a copy that replaces the database while its server keeps running does not vote', async () => {
-  const url = new URL(cluster.url(replica.id));
-  const name = url.pathname.slice(1);
-  const administer = (sql) => queryOnce(new URL('/template1', url).href, sql);
+  const name = databaseName();
+  const administer = (sql) => queryOnce(new URL('/template1', cluster.url(replica.id)).href, sql);
   await administer(`alter database ${name} allow_connections false`);
   await administer(
     `select pg_terminate_backend(pid, 20000) from pg_stat_activity where datname = '${name}'`,
@@ -109,6 +124,16 @@ test('a copy that replaces the database while its server keeps running does not 
   await administer(`alter database restored rename to ${name}`);
   await reconnect();
   expect(replica.state).toBe('REPAIRING');
+});
+
+test('a change of status that names a boot does not apply after a restart', async () => {
+  const { identityStore } = replica;
+  const change = (from) =>
+    identityStore.changeStatus({ ...from, from, to: 'admitted', promiseFloor: 0 }, soon());
+  const before = identityStore.latest;
+  await cluster.restart(replica.id);
+  const after = await reconnect();
+  expect([await change(before), await change(after)]).toEqual([false, true]);
 });
 
 test('a row copy that stores nothing leaves the watermark, because a crash may forget its ID', async () => {

@@ -89,6 +89,15 @@ test('a replica that loses data during the comparison cannot vouch for another',
   expect(replicas[1]!.state).toBe('REPAIRING');
 });
 
+test('a replica that restarts during its repair is compared again, because it may be a copy', async () => {
+  const { clock, replicas, open } = await opened(['replica-2']);
+  const admission = open(async () => (replicas[1].identityStore.boot = 2));
+  await clock.settled(admission.pass());
+  expect(replicas[1].identityStore.latest.status).toBe('repairing');
+  await clock.settled(admission.pass());
+  expect(replicas[1].state).toBe('UP');
+});
+
 test('two replicas that lost data stay REPAIRING until the loss is accepted for one', async () => {
   const { clock, replicas, open } = await opened(['replica-2', 'replica-3']);
   const admission = open(async () => undefined);

@@ -24,3 +24,27 @@ test.each([
   await clock.advance(40_000);
   expect(shared.openSlots).toHaveLength(1);
 });
+
+test.each([
+  ['the same instance', {}, [2, 2]],
+  ['a new incarnation', { incarnation: 'second' }, [1, 0]],
+  ['a restarted server', { boot: '2' }, [1, 0]],
+  ["another replica's database", { incarnation: 'other', name: 'b' }, [2, 2]],
+  ["another cluster's database", { incarnation: 'other', cluster: 'other' }, [2, 2]],
+])(
+  'the connections that stay open, during a batch and after it, on finding %s',
+  (_, change, open) => {
+    const shared = new SharedConnections({ clock: new ManualClock() });
+    const identity = { incarnation: 'first', boot: '1', name: 'a', cluster: 'ours' };
+    const slots = [[], undefined].map((batch) => ({
+      batch,
+      connection: { identity, close: async () => {} },
+    }));
+    shared.join({ lane: 'read', slots });
+    shared.onIdentified({ ...identity, ...change });
+    const duringBatch = shared.openSlots.length;
+    slots[0].batch = undefined;
+    shared.closeIfOutdated(slots[0]);
+    expect([duringBatch, shared.openSlots.length]).toEqual(open);
+  },
+);

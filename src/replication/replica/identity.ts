@@ -68,7 +68,11 @@ export interface Observation extends ServerLocation {
 
 /** A compare-and-swap of a replica's status. It applies only if `from` still matches. */
 export interface StatusChange {
-  readonly from: { readonly incarnation: string; readonly status: MemberStatus };
+  readonly from: {
+    readonly incarnation: string;
+    readonly status: MemberStatus;
+    readonly boot?: string;
+  };
   readonly to: 'repairing' | 'admitted';
   readonly incarnation?: string;
   readonly cluster: string;
@@ -109,8 +113,8 @@ export interface IdentityStore {
   readonly watermark: bigint;
   /**
    * Hook that runs on each new data path connection before it is used. It resolves to the identity, which it may have
-   * changed. If it rejects, the waiting calls fail with that error. Connections close once `latest` is of another
-   * instance (see `isSameInstance`), so the next call runs the hook again.
+   * changed. If it rejects, the waiting calls fail with that error. Connections close once `readIdentity` finds
+   * another instance (see `isSameInstance`), so the next call runs the hook again.
    */
   verify: ((identity: ReplicaIdentity, deadlineMs: number) => Promise<ReplicaIdentity>) | undefined;
   readIdentity(options: CallOptions): Promise<ReplicaIdentity>;

@@ -132,6 +132,7 @@ export class MemoryIdentity implements IdentityStore {
       change;
     const state = this.#state;
     if (state.incarnation !== from.incarnation || state.status !== from.status) return false;
+    if (from.boot !== undefined && from.boot !== String(this.boot)) return false;
     if (incarnation !== undefined) this.watermark = 0n;
     this.#state = {
       ...state,

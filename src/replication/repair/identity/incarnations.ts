@@ -32,6 +32,8 @@ interface Examination {
 /** How long to wait for the other replicas' observations before a replica is checked. */
 const observationsTimeoutMs = 500;
 const heartbeatTimeoutMs = 1_000;
+/** Connecting and examining can outlast a heartbeat, which therefore does not wait for them. */
+const reconnectTimeoutMs = 5_000;
 const maxAttempts = 5;
 /** With three, a zone of three or more replicas stores each observation twice outside its own replica. */
 const healthyHoldersPerZone = 3;
@@ -74,7 +76,9 @@ export class Incarnations {
     const examined = replicas.filter(({ id }) => this.#examined.has(id));
     const live = examined.filter(({ healthState }) => healthState !== 'DOWN');
     await mapFulfilled(live, (replica) => this.#recheck(replica, deadlineMs));
-    await mapFulfilled(live, (replica) => replica.probeWrites({ deadlineMs }));
+    await mapFulfilled(live, (replica) =>
+      replica.probeWrites(this.#examined.get(replica.id), { deadlineMs }),
+    );
     const newObservations = (
       await mapFulfilled(examined, (replica) => this.#observe(replica, deadlineMs))
     ).flat();
@@ -282,11 +286,11 @@ export class Incarnations {
     return identity;
   }
 
-  /** Re-reads the identity if the replica may have been readmitted, or if an observation is ahead of it. */
+  /** Re-reads the identity if the replica may have been readmitted or restarted, or if an observation is ahead of it. */
   async #recheck(replica: GuardedReplica, deadlineMs: number): Promise<void> {
     const { id, identityStore } = replica;
     const { latest } = identityStore;
-    const lastObservation = this.#observations.get(id);
+    const lastObservation = this.#lastObservationOf(replica);
     if (!latest) return;
     const isAhead =
       lastObservation &&
@@ -294,10 +298,11 @@ export class Incarnations {
         lastObservation.incarnation !== latest.incarnation);
     // `latest` alone is not enough, because any identity read refreshes it without accepting the result.
     const isAccepted = replica.state !== 'REPAIRING' && latest.status === 'admitted';
-    if (isAccepted && !isAhead) return;
+    if (isAccepted && !isAhead && isSameInstance(latest, this.#examined.get(id))) return;
     const identity = await identityStore.readIdentity({ deadlineMs });
     // A new instance is examined when the data path connects, and no read makes it connect to a REPAIRING replica.
-    if (!isSameInstance(identity, this.#examined.get(id))) await replica.ping({ deadlineMs });
+    if (!isSameInstance(identity, this.#examined.get(id)))
+      void replica.ping(deadlineIn(this.#deps.clock, reconnectTimeoutMs)).catch(() => undefined);
     else if (findDataLoss(identity, lastObservation) === undefined) this.#accept(replica, identity);
     else await this.#verify(replica, deadlineMs);
   }

@@ -1,6 +1,6 @@
 import { nextBallot } from '../../causality/ballot.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
-import type { ReplicaIdentity } from '../../replica/identity.ts';
+import { isSameInstance, type ReplicaIdentity } from '../../replica/identity.ts';
 import { Lease } from '../../replica/lease.ts';
 import { ReplicaError, type CallOptions } from '../../replica/replica.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -178,7 +178,7 @@ export class Readmission {
       await mapFulfilled(others, (other) => this.#copyProposerNumbers(replica, other));
       if (!(await this.#admit(replica, { identity, ballots })))
         throw rejected(
-          `the database of "${id}" was replaced during the repair; check "quorate status" and try again`,
+          `the database of "${id}" was restarted or replaced during the repair; check "quorate status" and try again`,
         );
       return missing;
     });
@@ -209,20 +209,20 @@ export class Readmission {
     await identityStore.saveProposerNumbers(numbers, this.#callOptions());
   }
 
-  /** Restores the replica's vote with a promise floor. Returns false if its incarnation has changed. */
+  /** Restores the replica's vote with a promise floor. Returns false if it has been replaced or restarted. */
   async #admit(
     replica: GuardedReplica,
     { identity, ballots }: { identity: ReplicaIdentity; ballots: readonly number[] },
   ): Promise<boolean> {
     const { identityStore } = replica;
-    const { incarnation, cluster = '', location, cause, heartbeat } = identity;
-    const from = { incarnation, status: 'repairing' } as const;
+    const { incarnation, boot, cluster = '', location, cause, heartbeat } = identity;
+    const from = { incarnation, boot, status: 'repairing' } as const;
     const nowMs = this.#deps.clock.nowMs() + maxClockSkewMs;
     const promiseFloor = Math.max(nextBallot(0, { number: 0, nowMs }), ...ballots);
     const member = { cluster, name: replica.id, location, cause, heartbeat, promiseFloor };
     await identityStore.changeStatus({ from, to: 'admitted', ...member }, this.#callOptions());
     const current = await identityStore.readIdentity(this.#callOptions());
-    if (current.incarnation !== incarnation || current.status !== 'admitted') return false;
+    if (!isSameInstance(current, identity) || current.status !== 'admitted') return false;
     this.#deps.onAdmitted(replica, current);
     this.#deps.log.info(
       {

@@ -126,11 +126,10 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
     return !this.#isCopy && this.catalogsInstalledIn === this.incarnation;
   }
   /** Checks whether a read-only replica accepts writes again. */
-  async probeWrites(options: CallOptions): Promise<void> {
-    const { latest } = this.identityStore;
-    if (this.#acceptsWrites || !latest) return;
-    await this.identityStore.bumpHeartbeat(latest, options);
-    this.#acceptsWrites = true;
+  async probeWrites(examined: ReplicaIdentity | undefined, options: CallOptions): Promise<void> {
+    if (this.#acceptsWrites || !examined) return;
+    const heartbeat = await this.identityStore.bumpHeartbeat(examined, options);
+    if (heartbeat !== undefined) this.#acceptsWrites = true;
   }
   /** Records the result of verifying the database's identity. */
   setStatus({ status, cause }: Pick<ReplicaIdentity, 'status' | 'cause'>): void {

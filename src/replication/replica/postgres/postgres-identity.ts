@@ -76,17 +76,19 @@ export class PostgresIdentity implements IdentityStore {
 
   recordCommit(xid: bigint, { identity: { incarnation } }: Connection): void {
     const before = this.#committed;
-    if (before?.incarnation === incarnation && before.xid >= xid) return;
-    this.#committed = { incarnation, xid };
+    // A late response from the former incarnation must not replace the watermark of the current one.
+    const isNewer = before?.incarnation === incarnation ? xid > before.xid : this.watermark === 0n;
+    if (isNewer) this.#committed = { incarnation, xid };
   }
 
   async readIdentity({ deadlineMs }: CallOptions): Promise<ReplicaIdentity> {
-    const { clock } = this.#options;
+    const { clock, shared } = this.#options;
     const sentMs = clock.nowMs();
     const query = { statement: sql.identify(this.#locationQuery), writes: false };
     const [row] = await this.run(query, [], deadlineMs);
     const identity = parseIdentity(row, (sentMs + clock.nowMs()) / 2);
     this.#recordIdentity(identity);
+    shared?.onIdentified(identity);
     return identity;
   }
 
@@ -118,6 +120,7 @@ export class PostgresIdentity implements IdentityStore {
         cause,
         heartbeat,
         promiseFloor,
+        from.boot ?? null,
       ],
       deadlineMs,
     );
@@ -231,7 +234,6 @@ export class PostgresIdentity implements IdentityStore {
   #recordIdentity(identity: ReplicaIdentity): void {
     this.#logNewWarnings(identity);
     this.#latest = identity;
-    this.#options.shared?.onIdentified(identity);
     const { server, timeline } = identity.location;
     this.#locationQuery = { server: server !== '', timeline: timeline !== 0 };
   }

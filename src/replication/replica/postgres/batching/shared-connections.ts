@@ -48,10 +48,11 @@ export class SharedConnections {
   #responsive = new WeakSet<Connection>();
   /** When each connection opened, or last ran a statement that would have kept other calls waiting. */
   readonly #neededMs = new WeakMap<Connection, number>();
+  /** The connections that close as soon as they are free. */
+  readonly #outdated = new WeakSet<Connection>();
   #window = { startMs: -Infinity, calls: 0 };
   #busyMs = -Infinity;
   #cancelSweep: Cancel | undefined;
-  #identity: ReplicaIdentity | undefined;
 
   constructor({ clock, isDistant = false }: { clock: Clock; isDistant?: boolean | undefined }) {
     this.#clock = clock;
@@ -120,16 +121,23 @@ export class SharedConnections {
     this.#scheduleSweep();
   }
 
-  onIdentified(identity: ReplicaIdentity): void {
-    this.#identity = identity;
-    for (const slot of this.openSlots) this.closeIfOutdated(slot);
+  /**
+   * Closes the connections to an earlier instance of the replica, because most calls would never notice the change. A
+   * database that was reached by mistake closes none.
+   */
+  onIdentified(current: ReplicaIdentity): void {
+    for (const slot of this.openSlots) {
+      const { connection } = slot;
+      if (!connection || isSameInstance(connection.identity, current)) continue;
+      const { cluster, name } = connection.identity;
+      if (cluster === current.cluster && name === current.name) this.#outdated.add(connection);
+      this.closeIfOutdated(slot);
+    }
   }
 
-  /** Closes a free connection that was opened to another instance. Most calls on it would never notice the change. */
   closeIfOutdated(slot: Slot): void {
     const { connection, batch } = slot;
-    if (!connection || batch || !this.#identity) return;
-    if (isSameInstance(connection.identity, this.#identity)) return;
+    if (!connection || batch || !this.#outdated.has(connection)) return;
     slot.connection = undefined;
     void connection.close().catch(() => undefined);
   }

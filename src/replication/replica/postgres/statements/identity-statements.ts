@@ -16,6 +16,8 @@ const isRenumbered = `(
         or (select t.xid > pg_snapshot_xmax(pg_current_snapshot()) from changes_trimmed t))`;
 
 const startTime = 'extract(epoch from pg_postmaster_start_time())::text';
+/** A `boot` ends with the server's start time (see `parseIdentity`). */
+const isBoot = (boot: string): string => `${startTime} = split_part(${boot}, ' ', 2)`;
 
 /**
  * Builds the statement that reads the replica's identity on every new connection. It must reference something from the
@@ -52,17 +54,16 @@ export const changeStatus: Statement = {
     update replica set incarnation = coalesce($3::uuid, incarnation), state = $4, cluster = $5, name = $6, server = $7,
       timeline = $8, repair_cause = $9, fence = greatest(fence, $10::int8) + 1, promise_floor = greatest(promise_floor, $11),
       state_since = clock_timestamp(), repair_owner = '', repair_until = '-infinity'
-    where incarnation = $1::uuid and state = $2
+    where incarnation = $1::uuid and state = $2 and ($12::text is null or ${isBoot('$12')})
     returning 1`,
 };
 
-/** `$2` is a `boot`, which ends with the server's start time (see `parseIdentity`). */
 export const bumpHeartbeat: Statement = {
   name: 'quorate_beat',
   suitsAnyLane: true,
   text: `
     update replica set fence = fence + 1
-    where incarnation = $1::uuid and ${startTime} = split_part($2, ' ', 2) returning fence`,
+    where incarnation = $1::uuid and ${isBoot('$2')} returning fence`,
 };
 
 /**
