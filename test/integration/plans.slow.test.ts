@@ -61,7 +61,7 @@ const accepted = [
   ...['text[]', 'bool[]', 'int8', 'text', 'float8'],
 ];
 const statements = [
-  [readCells, [...address, 'bool[]', 'int4']],
+  [readCells, [...address, 'bool[]', 'bool[]', 'int4']],
   [swapCells, swapped],
   [acceptCells, accepted],
   [acceptOneCell, accepted.map((type) => type.replace('[]', ''))],

@@ -152,7 +152,7 @@ export class FaultyReplica implements Replica {
     return this.#act('ping', undefined, options, () => this.inner.ping());
   }
   read(ref: CellRef, options: CallOptions): Promise<StoredCell> {
-    return this.#act('read', ref.key, options, () => this.inner.read(ref));
+    return this.#act('read', ref.key, options, () => this.inner.read(ref, options));
   }
   /** Faults and records each key separately. */
   readMany(refs: readonly CellRef[], options: CallOptions): Promise<readonly StoredCell[]> {
@@ -160,7 +160,8 @@ export class FaultyReplica implements Replica {
   }
   /** Counts as a `read` of each key. */
   readDigests(refs: readonly CellRef[], options: CallOptions): Promise<readonly BriefCell[]> {
-    const act = (ref: CellRef) => () => this.inner.readDigests([ref]).then(([one]) => one!);
+    const act = (ref: CellRef) => () =>
+      this.inner.readDigests([ref], options).then(([one]) => one!);
     return Promise.all(refs.map((ref) => this.#act('read', ref.key, options, act(ref))));
   }
   swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {

@@ -99,7 +99,9 @@ function twoOf<T>(key: string, all: readonly T[]): readonly T[] {
 }
 
 async function get({ key }: { key: string }): Promise<unknown> {
-  const asked = twoOf(key, reads).map((item) => item.call(key, ['floor', 'floor', key, false]));
+  const asked = twoOf(key, reads).map((item) =>
+    item.call(key, ['floor', 'floor', key, false, true]),
+  );
   const [a, b] = await Promise.all(asked);
   const newest = String(a?.[1]) >= String(b?.[1]) ? a : b;
   const siblings = String(newest?.[1]).split(fieldSeparator)[3] ?? '';

@@ -15,6 +15,11 @@ export interface KeyReadFlags extends ValueFlags {
   readonly prefersUnlisted?: boolean | undefined;
 }
 
+export interface RetryFlags {
+  /** If true, the entry's cell has its idempotency records, which readers otherwise do without. */
+  readonly needsRecords?: boolean | undefined;
+}
+
 export interface LookupFlags {
   /** Set for a rule's lookup. Its bound may exceed the keyspace's, and its result is kept even if the bound is 0. */
   readonly isLookup?: boolean | undefined;
@@ -40,4 +45,9 @@ export interface WriteFlags {
   readonly startsSession?: boolean | undefined;
 }
 
-export type RequestFlag = keyof (KeyReadFlags & LookupFlags & ScanFlags & FeedFlags & WriteFlags);
+export type RequestFlag = keyof (KeyReadFlags &
+  RetryFlags &
+  LookupFlags &
+  ScanFlags &
+  FeedFlags &
+  WriteFlags);

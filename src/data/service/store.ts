@@ -37,6 +37,7 @@ import type {
   ScanFlags,
   ValueFlags,
   WriteFlags,
+  RetryFlags,
 } from './request-flags.ts';
 
 /** The tenant always comes from the credential, never from an argument. */
@@ -387,7 +388,7 @@ interface Operation<Args, Result> {
 }
 
 interface Reads {
-  get: Operation<KeyRef & KeyReadFlags & FeedFlags, EntryResult>;
+  get: Operation<KeyRef & KeyReadFlags & RetryFlags & FeedFlags, EntryResult>;
   /** Returns the result or error that `get` would give for each key, in order. */
   getEach: Operation<KeysArguments & KeyReadFlags, readonly (EntryResult | Error)[]>;
   getMany: Operation<KeysArguments & KeyReadFlags & LookupFlags & FeedFlags, GetManyResult>;

@@ -121,6 +121,8 @@ export interface Cell {
   readonly context: VersionVector;
   /** Records of idempotent and resolved writes. Absent if there are none. */
   readonly outcomes?: Outcomes;
+  /** Set if records were left out for a reader, here or in a cell that was joined into this one. See `forReading`. */
+  readonly isTrimmed?: true;
 }
 
 /** The state of a key that was never written. It is a valid response and counts toward a quorum. */
@@ -143,7 +145,8 @@ export function join(a: Cell, b: Cell): Cell {
     ...b.siblings.filter(({ dot }) => !inA.has(formatDot(dot)) && !covers(a.context, dot)),
   ];
   const context = merge(a.context, b.context);
-  return { siblings: siblings.sort(byDot), context, ...joinOutcomes(a, b, context) };
+  const joined = { siblings: siblings.sort(byDot), context, ...joinOutcomes(a, b, context) };
+  return a.isTrimmed || b.isTrimmed ? { ...joined, isTrimmed: true } : joined;
 }
 
 /** Fast path for an overwrite: `later` has seen all of `earlier` and holds only versions that are new to it. */

@@ -13,6 +13,7 @@ import {
   type StoredCell,
   type SwapRequest,
 } from '../replica/replica.ts';
+import { assertNotTrimmed } from '../causality/trimmed-cell.ts';
 
 /**
  * - `joined`: the replica now holds at least `cell`.
@@ -81,6 +82,7 @@ export async function joinInto(
   options: CallOptions,
 ): Promise<JoinOutcome> {
   const { ref, cell, convergence } = request;
+  assertNotTrimmed(cell);
   if (cell.context.size === 0) return { status: 'joined', cell, wrote: false };
   const stamp = convergence.stampOf(cell);
   // A cell with outcomes needs a swap, because a blind upsert cannot merge them with the stored ones.

@@ -10,6 +10,7 @@ import { Slots } from '../../base/runtime/slots.ts';
 import { ComparisonBudget } from './comparison-budget.ts';
 import { joinInto, type JoinOutcome } from './join-into.ts';
 import { AbandonedPromises, type RunRound } from './abandoned-promises.ts';
+import { needFullRead } from '../causality/trimmed-cell.ts';
 
 export interface ReplicaCopy {
   readonly store: CellStore & { readonly id: string };
@@ -48,6 +49,19 @@ export function converge(
   const cell = copies.reduce((state, { stored }) => join(state, stored.cell), emptyCell);
   const digest = digestOf(cell);
   return { cell, digest, behind: copies.filter(({ stored }) => stored.digest !== digest) };
+}
+
+/** Reads the trimmed copies again, and leaves out those that fail. */
+async function readInFull(
+  ref: CellRef,
+  copies: readonly ReplicaCopy[],
+  deadlineMs: number,
+): Promise<readonly ReplicaCopy[]> {
+  const reads = copies.map(async ({ store, stored }) => ({
+    store,
+    stored: stored.cell.isTrimmed ? await store.read(ref, { deadlineMs }) : stored,
+  }));
+  return (await Promise.all(reads.map((read) => read.catch(() => [])))).flat();
 }
 
 /**
@@ -107,7 +121,8 @@ export class ReadRepair {
     deadlineMs = this.#deps.clock.monotonicMs() + repairTimeoutMs,
   ): Promise<void> {
     if (this.#deps.clock.monotonicMs() >= deadlineMs) return;
-    const { cell, behind } = converge(copies, request.convergence);
+    const whole = needFullRead(copies) ? await readInFull(request.ref, copies, deadlineMs) : copies;
+    const { cell, behind } = converge(whole, request.convergence);
     const job = { ...request, cell, deadlineMs };
     await Promise.all(behind.map((copy) => this.#repairReplica(copy, job)));
   }

@@ -75,7 +75,12 @@ export function hasCell(response: BriefCell): response is StoredCell {
   return 'cell' in response;
 }
 
-export interface ReadOptions extends CallOptions {
+export interface Trimming {
+  /** If true, each cell comes as `forReading` returns it. Its digest is still that of the stored cell. */
+  readonly trims?: boolean | undefined;
+}
+
+export interface ReadOptions extends CallOptions, Trimming {
   /** Pass the same instance to every replica that is asked for the same keys. */
   readonly shared?: SharedCells;
 }
@@ -158,7 +163,7 @@ export interface KeepResult {
   readonly by?: Cell;
 }
 
-export interface ScanRequest {
+export interface ScanRequest extends Trimming {
   readonly tenant: string;
   readonly storageName: string;
   /**

@@ -24,6 +24,7 @@ import {
   type StoredCell,
   type SwapRequest,
   type SwapResult,
+  type ReadOptions,
 } from '../../../src/replication/replica/replica.ts';
 import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
 import { routeBarrier } from '../../support/memory-replica/memory-barriers.ts';
@@ -85,20 +86,26 @@ export class Link implements Replica {
     const act = (replica: Replica, options: CallOptions) => replica.ping(options);
     return this.#send({ name: 'ping', key: '', deadlineMs, writes: false, act });
   }
-  read(ref: CellRef, { deadlineMs }: CallOptions): Promise<StoredCell> {
-    const act = (replica: Replica, options: CallOptions) => replica.read(ref, options);
+  read(ref: CellRef, { deadlineMs, trims }: ReadOptions): Promise<StoredCell> {
+    const act = (replica: Replica, options: CallOptions) =>
+      replica.read(ref, { ...options, trims });
     return this.#send({ name: 'read', key: ref.key, deadlineMs, writes: false, act });
   }
-  readMany(refs: readonly CellRef[], { deadlineMs }: CallOptions): Promise<readonly StoredCell[]> {
-    const act = (replica: Replica, options: CallOptions) => replica.readMany(refs, options);
+  readMany(
+    refs: readonly CellRef[],
+    { deadlineMs, trims }: ReadOptions,
+  ): Promise<readonly StoredCell[]> {
+    const act = (replica: Replica, options: CallOptions) =>
+      replica.readMany(refs, { ...options, trims });
     const key = refs.map((ref) => ref.key).join(' ');
     return this.#send({ name: 'readMany', key, deadlineMs, writes: false, act });
   }
   readDigests(
     refs: readonly CellRef[],
-    { deadlineMs }: CallOptions,
+    { deadlineMs, trims }: ReadOptions,
   ): Promise<readonly BriefCell[]> {
-    const act = (replica: Replica, options: CallOptions) => replica.readDigests(refs, options);
+    const act = (replica: Replica, options: CallOptions) =>
+      replica.readDigests(refs, { ...options, trims });
     const key = refs.map((ref) => ref.key).join(' ');
     return this.#send({ name: 'readDigests', key, deadlineMs, writes: false, act });
   }

@@ -91,6 +91,7 @@ import {
   type StoredCell,
   type SwapRequest,
   type SwapResult,
+  type Trimming,
 } from '../../../src/replication/replica/replica.ts';
 import {
   loggedVersions,
@@ -146,16 +147,18 @@ export class MemoryReplica implements Replica {
   async ping(): Promise<ReplicaIdentity> {
     return this.identityStore.readIdentity();
   }
-  async read(ref: CellRef): Promise<StoredCell> {
+  async read(ref: CellRef, options?: Trimming): Promise<StoredCell> {
     this.#assertNotFenced(ref);
-    return stored(this.#rows.get(refName(ref)));
+    return stored(this.#rows.get(refName(ref)), options);
   }
   /** Delegates to `read`, so that a subclass only needs to override that. */
-  readMany(refs: readonly CellRef[]): Promise<readonly StoredCell[]> {
-    return Promise.all(refs.map((ref) => this.read(ref)));
+  readMany(refs: readonly CellRef[], options?: Trimming): Promise<readonly StoredCell[]> {
+    return Promise.all(refs.map((ref) => this.read(ref, options)));
   }
-  async readDigests(refs: readonly CellRef[]): Promise<readonly BriefCell[]> {
-    return (await this.readMany(refs)).map((cell) => toBriefCell(cell, this.#options.largeBytes));
+  async readDigests(refs: readonly CellRef[], options?: Trimming): Promise<readonly BriefCell[]> {
+    return (await this.readMany(refs, options)).map((cell) =>
+      toBriefCell(cell, this.#options.largeBytes),
+    );
   }
 
   async swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult> {

@@ -19,7 +19,9 @@ import {
   type ScanPage,
   type ScanRequest,
   type StoredCell,
+  type Trimming,
 } from '../../../src/replication/replica/replica.ts';
+import { forReading } from '../../../src/replication/causality/trimmed-cell.ts';
 
 export interface MemoryRow {
   readonly ref: CellRef;
@@ -118,7 +120,12 @@ export function isInBounds(key: string, { from, to }: Pick<ScanRequest, 'from' |
 /** Cuts a page at the row limit or the byte limit, whichever comes first. */
 export function toPage(
   rows: readonly MemoryRow[],
-  { limit, bytes: maxBytes, summed }: Pick<ScanRequest, 'limit' | 'bytes' | 'summed'>,
+  {
+    limit,
+    bytes: maxBytes,
+    summed,
+    trims,
+  }: Pick<ScanRequest, 'limit' | 'bytes' | 'summed' | 'trims'>,
   bytesOf = ({ cell }: MemoryRow) => storedBytes(cell),
 ): ScanPage {
   const cells: { key: string; stored: StoredCell }[] = [];
@@ -126,7 +133,7 @@ export function toPage(
   for (const row of rows.slice(0, limit)) {
     bytes += bytesOf(row);
     if (cells.length > 0 && bytes > maxBytes) break;
-    cells.push({ key: row.ref.key, stored: stored(row) });
+    cells.push({ key: row.ref.key, stored: stored(row, { trims }) });
   }
   const exhausted = cells.length === rows.length && cells.length < limit;
   return { cells, exhausted, ...(summed ? { sum: toPageDigest({ cells, exhausted }) } : {}) };
@@ -142,8 +149,13 @@ export function toPageDigest({ cells, exhausted, hasOverflow }: ScanPage): PageD
   };
 }
 
-export function stored(row: MemoryRow | undefined): StoredCell {
+export function stored(row: MemoryRow | undefined, { trims }: Trimming = {}): StoredCell {
   if (!row) return { cell: emptyCell, digest: 0n, promised: 0 };
   const { cell, promised, emptied } = row;
-  return { cell, digest: digestOf(cell), promised, ...(emptied ? { emptied } : {}) };
+  return {
+    cell: trims ? forReading(cell) : cell,
+    digest: digestOf(cell),
+    promised,
+    ...(emptied ? { emptied } : {}),
+  };
 }

@@ -76,6 +76,7 @@ import type { Reader, ReadOptions } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
+import { forReading } from '../../../replication/causality/trimmed-cell.ts';
 
 export interface FindDeps {
   readonly coordinator: Deps;
@@ -355,7 +356,7 @@ function reflectsEach(clock: Clock, { rows, bareKeys, basis }: IndexPage, scan: 
   const { from, to = bounds.to } = scannedRange(bounds, { reverse, next: basis?.next });
   return mapWithPauses(clock, [...known], ([key, cell]) => {
     const own = evaluated.get(key);
-    if (own) return digestOf(own) === digestOf(cell);
+    if (own) return digestOf(forReading(own)) === digestOf(forReading(cell));
     if (bareKeys?.includes(key)) return false;
     const position = positionOf(key, cell);
     return position === undefined || !contains({ from, to }, position);

@@ -43,17 +43,19 @@ interface GetDeps {
 export async function get(
   { cachedReader, requests, sessions }: GetDeps,
   call: Call,
-  { keyspace: name, key, omitValues, isUnlisted, finishesIntents }: RequestArguments<'get'>,
+  args: RequestArguments<'get'>,
 ): Promise<EntryResult> {
+  const { keyspace: name, key, omitValues, isUnlisted, finishesIntents, needsRecords } = args;
   const scope = await requests.start(call, name, {
     path: 'read',
-    mayBeStale: true,
+    mayBeStale: !needsRecords,
     isUnlisted,
     finishesIntents,
   });
   checkKey(key);
   const { keyspace, resolved, session } = scope;
-  const { entry, receipt } = await cachedReader.read({ keyspace, key }, { ...resolved, session });
+  const readOptions = { ...resolved, session, needsRecords };
+  const { entry, receipt } = await cachedReader.read({ keyspace, key }, readOptions);
   if (!omitValues) countEntries(call.responseSize, entry);
   const after = sessions.afterRead(session, entry, { ...resolved, receipt });
   const next = requests.fitSession(scope, after, entry);

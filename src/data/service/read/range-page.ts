@@ -211,7 +211,7 @@ async function coveredEntries(
   // Most listed keys that are not on the page were deleted, so one batched read of them is cheap.
   const missing = listed.map(({ key }) => key).filter((key) => !cells.has(key));
   const placedKeys = missing.map((key) => cluster.placeKey(keyspace, key));
-  const read = await readMany(deps, placedKeys, { plan: readOptions.plan });
+  const read = await readMany(deps, placedKeys, { plan: readOptions.plan, trims: true });
   const receipts = new Map<string, Receipt>();
   const resolving = missing.map(async (key, index) => {
     const found = read[index];

@@ -47,6 +47,8 @@ export interface ReadOptions {
   /** For follower reads at ONE in a LEADER keyspace. */
   readonly maxStalenessMs?: number | undefined;
   readonly finishesIntents?: true;
+  /** Set if the caller needs the cell's outcome records. Only for `read`. */
+  readonly needsRecords?: boolean | undefined;
   readonly unlistedQuorum?: UnlistedQuorum | undefined;
 }
 
@@ -87,13 +89,18 @@ export class Reader {
   async read({ keyspace, key }: KeyInKeyspace, readOptions: ReadOptions): Promise<EntryRead> {
     const { coordinator } = this.#deps;
     const target = this.#locate(keyspace, key);
+    const trims = !readOptions.needsRecords;
     if (readOptions.level.route === 'consensus') {
       const { plan } = readOptions;
-      const result = await readIf(coordinator, target.placed, { plan, usable: agreeOnConsensus });
+      const result = await readIf(coordinator, target.placed, {
+        plan,
+        usable: agreeOnConsensus,
+        trims,
+      });
       return this.#finishRead(target, { readOptions, plan, result });
     }
     const plan = this.#planFor(target, readOptions);
-    const reading = read(coordinator, target.placed, plan);
+    const reading = readIf(coordinator, target.placed, { plan, trims });
     const result = await (isRaisedForSession(plan, readOptions)
       ? withSessionErrors(reading)
       : reading);
@@ -198,7 +205,7 @@ export class Reader {
     const reading = [...planned.values()].map(async ({ plan, targets }) => {
       const keys = targets.map(({ placed }) => placed);
       const batchRead = isConsensus
-        ? readMany(coordinator, keys, { plan, usable: agreeOnConsensus })
+        ? readMany(coordinator, keys, { plan, usable: agreeOnConsensus, trims: true })
         : readKeys(this.#deps, keys, { keyspace, plan, reuse: readOptions.reuse });
       const results = await (isRaisedForSession(plan, readOptions)
         ? withSessionErrors(batchRead)

@@ -2,7 +2,7 @@ import type { Cell } from '../../../replication/causality/cell.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import { readCovering } from '../../../replication/coordinator/read/read-covering.ts';
-import { read } from '../../../replication/coordinator/read/read.ts';
+import { read, type ReadResult } from '../../../replication/coordinator/read/read.ts';
 import { toEntryInTurn } from '../entry.ts';
 import type { Level } from '../../metadata/levels.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
@@ -52,13 +52,14 @@ export class SessionCoverage {
       toEntryInTurn(coordinator.clock, target, { cell, nowMs: coordinator.clock.nowMs() });
     const floor = sessions.floor(session, level, target);
     const covers = (cell: Cell): boolean => sessions.isCovered({ ...target, cell }, floor, level);
-    let seen = found;
-    if (!covers(found.entry.cell)) {
-      const reading = readCovering(coordinator, key, { plan, covers, found: found.entry.cell });
+    const finish = async (reading: Promise<ReadResult>): Promise<EntryRead> => {
       const { cell, receipt } = await withSessionErrors(reading);
-      const entry = entryOf(cell);
-      seen = { entry: entry instanceof Promise ? await entry : entry, receipt };
-    }
+      return { entry: await entryOf(cell), receipt };
+    };
+    // The cell is about to be joined with others, and perhaps written back.
+    let seen = found.entry.cell.isTrimmed ? await finish(read(coordinator, key, plan)) : found;
+    if (!covers(seen.entry.cell))
+      seen = await finish(readCovering(coordinator, key, { plan, covers, found: seen.entry.cell }));
     if (!sessions.hasUnlistedDependencies(seen.entry, level, session)) return seen;
     // The writer's unlisted dependencies were on a quorum, so any later read of that quorum includes them.
     const quorumPlan = sessions.planForDependencies(seen.entry, plan);

@@ -43,7 +43,7 @@ interface RequestStart
   /** Set if the request's timeout is already running. */
   readonly times?: RequestTimes;
   /** Set for the reads that may use the cache. All other requests ignore a staleness bound. */
-  readonly mayBeStale?: true;
+  readonly mayBeStale?: boolean;
 }
 
 interface OpenSession {

@@ -11,7 +11,7 @@ interface WriteScope {
 }
 
 /**
- * Returns the level and session for a write that first reads its key, as an overwrite does.
+ * Returns the options of the read for a write that first reads its key, as an overwrite does.
  *
  * The read must cover what the session has seen of the key. In a keyspace with regions it does not follow the
  * dependencies of the versions that it finds: they may be in another region, and the client never sees these versions.
@@ -19,12 +19,13 @@ interface WriteScope {
 export function readBeforeWrite(
   { keyspace, resolved: { level }, session }: WriteScope,
   key: string,
-): { level: Level; session: Session } {
-  if (!keyspace.regions || level.floor !== 'all') return { level, session };
+): { level: Level; session: Session; needsRecords: true } {
+  if (!keyspace.regions || level.floor !== 'all') return { level, session, needsRecords: true };
   const floor = floorOf(session, { storageName: keyspace.storageName, key });
   return {
     level: { ...level, floor: 'written' },
     session: floor ? recordDots(session, floor, { written: floor.read }) : session,
+    needsRecords: true,
   };
 }
 

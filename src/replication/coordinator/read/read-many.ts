@@ -111,7 +111,11 @@ async function readGroup(
   const plan = planForKey(first, requested.plan);
   const readOptions = { ...requested, plan };
   const refs = group.map(({ ref }) => ref);
-  const options = { deadlineMs: plan.deadlineMs, shared: new SharedCells() };
+  const options = {
+    deadlineMs: plan.deadlineMs,
+    shared: new SharedCells(),
+    trims: requested.trims,
+  };
   const digestRead = plan.need > 1 ? new DigestRead(deps, refs, options) : undefined;
   const round = await queryReadQuorum(deps, first, {
     plan,
@@ -242,7 +246,7 @@ async function readRemaining(
   const reads = (await settled).map(async (attempt) => {
     const { replica } = attempt.target;
     if (attempt.status !== 'NOT_ASKED' || !isWorthComparing(attempt.target)) return attempt;
-    const options = { deadlineMs: backgroundDeadline(deps, attempt.target) };
+    const options = { deadlineMs: backgroundDeadline(deps, attempt.target), trims: true };
     const reply = await replica.readMany(refs, options).catch(() => undefined);
     return { ...attempt, reply };
   });

@@ -20,8 +20,15 @@ export function readReceipt(
   },
 ): Receipt {
   const { plan, round, cell, digest, repaired } = args;
-  const isBehind = (reply: StoredCell): boolean =>
-    reply.digest !== digest && digestOf(key.convergence.join(cell, reply.cell)) === digest;
+  const isBehind = (reply: StoredCell): boolean => {
+    if (reply.digest === digest) return false;
+    const { join } = key.convergence;
+    if (!cell.isTrimmed && !reply.cell.isTrimmed)
+      return digestOf(join(cell, reply.cell)) === digest;
+    // Without the records, a late response can be judged only by its versions.
+    const own = digestOfVersions(cell);
+    return digestOfVersions(reply.cell) !== own && digestOfVersions(join(cell, reply.cell)) === own;
+  };
   const statusOf = ({ target, reply, status }: Attempt<StoredCell>): ReplicaStatus => {
     if (repaired.has(target.replica.id)) return 'REPAIRED';
     return reply && isBehind(reply) ? 'STALE' : status;
@@ -43,4 +50,8 @@ export function readReceipt(
     epoch: key.epoch,
     elapsedMs: roundedMs(deps.clock.monotonicMs() - plan.startMs),
   };
+}
+
+function digestOfVersions({ siblings, context }: Cell): bigint {
+  return digestOf({ siblings, context });
 }

@@ -2,7 +2,7 @@ import { visibleVersions, type Cell } from '../../causality/cell.ts';
 import { isHiddenByFence } from '../../causality/outcomes.ts';
 import { uncertainWriteIds, fence, evaluateWrite } from '../../paxos/settlement.ts';
 import { converge, type ReplicaCopy } from '../../repair/read-repair.ts';
-import { SharedCells, type StoredCell } from '../../replica/replica.ts';
+import { SharedCells, type StoredCell, type Trimming } from '../../replica/replica.ts';
 import { differingCells, hasCalledAll, type Comparison } from './comparison.ts';
 import { DigestRead } from './digest-read.ts';
 import type { Deps } from '../deps.ts';
@@ -19,6 +19,7 @@ import { finishRound } from '../finish-round.ts';
 import { cellsOf, type Attempt } from '../attempt.ts';
 import { scatter, type Round } from '../scatter.ts';
 import { nothingWritten, roundWaitMs, writeBack } from './write-back.ts';
+import { needFullRead } from '../../causality/trimmed-cell.ts';
 
 export interface ReadResult {
   readonly cell: Cell;
@@ -42,10 +43,11 @@ export function read(deps: Deps, key: PlacedKey, plan: Plan): Promise<ReadResult
   return readIf(deps, key, { plan });
 }
 
-export interface QuorumReadOptions {
+/** With `trims`, the result is only for a reader. Responses that differ are read again in full. */
+export interface QuorumReadOptions extends Trimming {
   readonly plan: Plan;
   /** Reports whether the quorum's cells are acceptable. By default, they always are. */
-  readonly usable?: (cells: readonly Cell[]) => boolean;
+  readonly usable?: ((cells: readonly Cell[]) => boolean) | undefined;
 }
 
 type UnconditionalOptions = QuorumReadOptions & { readonly usable?: undefined };
@@ -79,11 +81,11 @@ async function readOnce(
   readOptions: QuorumReadOptions,
   roundWaits = 0,
 ): Promise<ReadResult | undefined> {
-  const options = { deadlineMs: readOptions.plan.deadlineMs, shared: new SharedCells() };
-  const digestRead =
-    readOptions.plan.need > 1 ? new DigestRead(deps, [key.ref], options) : undefined;
+  const { plan, trims } = readOptions;
+  const options = { deadlineMs: plan.deadlineMs, shared: new SharedCells(), trims };
+  const digestRead = plan.need > 1 ? new DigestRead(deps, [key.ref], options) : undefined;
   const round = await queryReadQuorum(deps, key, {
-    plan: readOptions.plan,
+    plan,
     keys: 1,
     call: (target) =>
       digestRead ? digestRead.readOne(target) : target.replica.read(key.ref, options),
@@ -125,7 +127,9 @@ export async function completeRead(
 ): Promise<ReadResult | undefined> {
   const { plan, usable, round, roundWaits = 0 } = args;
   if (usable && !usable(cellsOf(round.replies))) return undefined;
-  const { cell, digest, behind } = converge(copiesOf(round.replies), key.convergence);
+  const copies = copiesOf(round.replies);
+  if (needFullRead(copies)) return readOnce(deps, key, { plan, usable }, roundWaits);
+  const { cell, digest, behind } = converge(copies, key.convergence);
   if (key.convergence.isLww) observeStamp(deps, cell);
   const isOnQuorum = !plan.writeBack || behind.length === 0 || isHeldByQuorum(plan, round, behind);
   const written = isOnQuorum
@@ -136,7 +140,7 @@ export async function completeRead(
     plan.writeBack && written ? unresolvedWriteIds(cell, written.repairedCells) : [];
   if (!written || unresolved.length > 0) {
     await waitForRound(deps, key, { plan, roundWaits, unresolved });
-    return readOnce(deps, key, { plan, ...(usable ? { usable } : {}) }, roundWaits + 1);
+    return readOnce(deps, key, { plan, usable }, roundWaits + 1);
   }
   const { repaired } = written;
   const comparison = repairInBackground(deps, key, { round, repaired, digest });
@@ -264,7 +268,7 @@ export function isWorthComparing({ replica, isRemote }: Target): boolean {
 async function readCopy(deps: Deps, key: PlacedKey, target: Target): Promise<ReplicaCopy[]> {
   const { replica } = target;
   if (!isWorthComparing(target)) return [];
-  const options = { deadlineMs: backgroundDeadline(deps, target) };
+  const options = { deadlineMs: backgroundDeadline(deps, target), trims: true };
   return replica.read(key.ref, options).then(
     (stored) => [{ store: replica, stored }],
     () => [],

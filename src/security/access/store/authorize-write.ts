@@ -170,7 +170,7 @@ export async function wasApplied(
   const { deps, caller, keyspace } = request;
   const level = deps.lookupReader.levelFor(keyspace);
   const { options } = request.remaining({ caller, options: { level } });
-  const read = { keyspace: keyspace.name, key, omitValues: true };
+  const read = { keyspace: keyspace.name, key, omitValues: true, needsRecords: true };
   const { entry } = await deps.unlimitedStore.get(caller, read, options);
   return entry.cell.outcomes?.has(retryable({ keyspace, key }, idempotencyKey, []).id) === true;
 }

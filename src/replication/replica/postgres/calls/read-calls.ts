@@ -7,6 +7,7 @@ import {
   type ReadOptions,
   type SharedCells,
   type StoredCell,
+  type Trimming,
 } from '../../replica.ts';
 import { oldestEpoch } from '../../topology-fence.ts';
 import type { Batcher } from '../batching/batcher.ts';
@@ -21,7 +22,7 @@ import { readCells } from '../statements/statements.ts';
 import { missingIdentityError } from './cell-calls.ts';
 import { parseCells } from './rows.ts';
 
-interface ReadCall {
+interface ReadCall extends Trimming {
   readonly refs: readonly CellRef[];
   readonly digestOnly: boolean;
   readonly shared: SharedCells | undefined;
@@ -49,13 +50,14 @@ function readKind(sizeLimit: (keys: number) => number): CallKind<ReadCall, Reply
       nameOf: ({ refs }, _replica, index) => refName(refs[index] as CellRef),
     },
     values: (calls) => {
-      const columns: [string[], string[], string[], boolean[]] = [[], [], [], []];
-      for (const { refs, digestOnly } of calls)
+      const columns: [string[], string[], string[], boolean[], boolean[]] = [[], [], [], [], []];
+      for (const { refs, digestOnly, trims = false } of calls)
         for (const { tenant, storageName, key } of refs) {
           columns[0].push(tenant);
           columns[1].push(storageName);
           columns[2].push(key);
           columns[3].push(digestOnly);
+          columns[4].push(trims);
         }
       return [...columns, sizeLimit(columns[0].length)];
     },
@@ -83,9 +85,9 @@ export const wholeRead: CallKind<ReadCall, Reply> = {
 export function readDigests(
   batcher: Batcher,
   refs: readonly CellRef[],
-  { deadlineMs, shared }: ReadOptions,
+  { deadlineMs, shared, trims }: ReadOptions,
 ): Promise<readonly BriefCell[]> {
-  const call = { refs, digestOnly: true, shared };
+  const call = { refs, digestOnly: true, shared, trims };
   return batcher.call(firstRead, call, deadlineMs) as Promise<readonly BriefCell[]>;
 }
 
@@ -93,14 +95,14 @@ export function readDigests(
 export function readInFull(
   batcher: Batcher,
   refs: readonly CellRef[],
-  { deadlineMs, shared }: ReadOptions,
+  { deadlineMs, shared, trims }: ReadOptions,
 ): Promise<readonly StoredCell[]> {
   const batch = refs[0] && readMeterOf(refs[0].tenant)?.batch;
   return batcher
-    .call(firstRead, { refs, digestOnly: false, shared }, deadlineMs)
+    .call(firstRead, { refs, digestOnly: false, shared, trims }, deadlineMs)
     .then((reply) =>
       reply.some((cell) => typeof cell === 'number')
-        ? readOmitted(batcher, refs, reply, { deadlineMs, shared, batch })
+        ? readOmitted(batcher, refs, reply, { deadlineMs, shared, trims, batch })
         : reply,
     ) as Promise<readonly StoredCell[]>;
 }
@@ -112,8 +114,9 @@ async function readOmitted(
   {
     deadlineMs,
     shared,
+    trims,
     batch,
-  }: Pick<ReadCall, 'shared'> & { deadlineMs: number; batch: number | undefined },
+  }: Pick<ReadCall, 'shared' | 'trims'> & { deadlineMs: number; batch: number | undefined },
 ): Promise<Reply> {
   const omitted = refs.flatMap((ref, index) => {
     const bytes = reply[index];
@@ -126,7 +129,7 @@ async function readOmitted(
   const parts = Map.groupBy(omitted, (_, at) => Math.floor(at / omittedCellsPerBatch));
   const reads = [...parts.values()].map(async (indexes) => {
     const part = indexes.map((index) => refs[index] as CellRef);
-    const call = { refs: part, digestOnly: false, shared, indexes };
+    const call = { refs: part, digestOnly: false, shared, trims, indexes };
     const read = await batcher.call(wholeRead, call, deadlineMs, batch);
     indexes.forEach((index, at) => (cells[index] = read[at] as BriefCell));
   });

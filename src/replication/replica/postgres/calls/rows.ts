@@ -3,6 +3,7 @@ import type { Cell } from '../../../causality/cell.ts';
 import { decodeCell, type CellText } from '../../../causality/cell-codec.ts';
 import { absentCell, SharedCells, type BriefCell, type StoredCell } from '../../replica.ts';
 import type { Row } from '../connection/connection.ts';
+import { trimmedMark } from '../statements/statements.ts';
 
 /** Separates the fields of a cell that is returned as one string. See `readCells`. */
 export const fieldSeparator = '\u001f';
@@ -101,6 +102,8 @@ export class FieldReader {
   cell(): Cell {
     const text = { siblings: this.next(), context: this.next(), outcomes: this.next() };
     if (!this.isDone) throw new Error('malformed cell in a replica response');
-    return decodeCell(text);
+    if (text.outcomes !== trimmedMark) return decodeCell(text);
+    const { siblings, context } = decodeCell({ siblings: text.siblings, context: text.context });
+    return { siblings, context, isTrimmed: true };
   }
 }

@@ -32,7 +32,14 @@ export const checkClientConnection: Statement = {
   text: `select set_config('client_connection_check_interval', '100ms', false)`,
 };
 
-const read = { ...keyColumns, digest_only: 'bool' } as const;
+/** Takes the place of the outcome records that a reader does not need. */
+export const trimmedMark = '-';
+
+/** SQL for the records of the row `c` that the call `i` gets. See `forReading`. Only a list of attempts has "],[". */
+export const trimmedOutcomes = `case when c.outcomes = '' or not i.trims or c.intent is not null
+  or strpos(c.outcomes, '"settlement":') > 0 or strpos(c.outcomes, '],[') > 0 then c.outcomes else '${trimmedMark}' end`;
+
+const read = { ...keyColumns, digest_only: 'bool', trims: 'bool' } as const;
 
 /**
  * Reads each cell as one string, or null if it is absent. This avoids per-column overhead and makes equal cells cheap
@@ -48,7 +55,7 @@ export const readCells: Statement = {
     select i.n, (
         select case when i.digest_only and octet_length(c.siblings) >= ${largeCellBytes} then concat_ws(E'\\x1f', c.digest, c.promised, c.emptied)
           when octet_length(c.siblings) >= ${parameterAfter(read)}::int4 then octet_length(c.siblings)::text
-          else concat_ws(E'\\x1f', c.digest, c.promised, c.emptied, c.siblings, c.context, c.outcomes) end
+          else concat_ws(E'\\x1f', c.digest, c.promised, c.emptied, c.siblings, c.context, ${trimmedOutcomes}) end
         from cells c where ${matchesCall}),
       case when i.n = 1 then ${responder} end
     from replica r, ${batchInput(read)}`,
