@@ -30,7 +30,6 @@ const [from, to, keys, rounds] = [flags.from, flags.to, flags.keys, flags.rounds
 ];
 const reportIntervalMs = 10_000;
 const baselineMs = 1_000 * Number(flags.seconds);
-const asDeployed = { NODE_OPTIONS: '--max-semi-space-size=16' };
 const random = seededRandom(1);
 
 interface Sample {
@@ -64,7 +63,7 @@ let isOver = false;
 
 try {
   for (const index of [1, 2]) {
-    const program = quorate.run(['serve', '--config', configure(index, from)], asDeployed);
+    const program = quorate.run(['serve', '--config', configure(index, from)]);
     const [, port] = await program.waitForOutput(/ready at http:\/\/[^:]+:(\d+)/, 120_000);
     gateways.push({ port: Number(port) });
   }

@@ -28,6 +28,8 @@ async function main(args: readonly string[], ctx: CliContext): Promise<number> {
     throw new UsageError(`Unknown command "${command}". Expected one of: ${names}.`);
   }
   checkNodeVersion();
+  if (command === 'serve' || command === 'dev')
+    (await import('./base/runtime/heap.ts')).restartIfYoungGenerationIsTiny();
   return runCommand(command, rest, ctx);
 }
 

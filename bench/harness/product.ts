@@ -94,11 +94,10 @@ function serve(
 ): Promise<Server> {
   const file = join(directory, 'quorate.json');
   writeFileSync(file, JSON.stringify(config));
-  const asDeployed = '--max-semi-space-size=16';
   const profiling = profile ? ['--cpu-prof', `--cpu-prof-dir=${profile}`] : [];
   const command = [join(checkout, 'src/main.ts'), 'serve', '--config', file];
   if (workers > 1) command.push('--workers', String(workers));
-  return startServer([process.execPath, asDeployed, ...profiling, ...command], {
+  return startServer([process.execPath, ...profiling, ...command], {
     ready: /ready at (http:\S+)/,
     env,
   });

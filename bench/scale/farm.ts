@@ -55,7 +55,7 @@ export class Farm {
     const main = join(this.#options.checkout, 'src/main.ts');
     while (this.origins.length < count) {
       const serve = [main, 'serve', '--config', this.#fileOf(this.origins.length)];
-      const command = [process.execPath, '--max-semi-space-size=16', ...serve] as const;
+      const command = [process.execPath, ...serve] as const;
       this.origins.push((await startServer(command, { ready: /ready at (http:\S+)/ })).captured);
     }
   }

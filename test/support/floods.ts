@@ -30,7 +30,7 @@ export async function startSmallGateway({ nodeOptions = '', timeouts = {} } = {}
     auth: { apiKeys },
     timeouts,
   });
-  const NODE_OPTIONS = `--max-old-space-size=256 --max-semi-space-size=16 ${nodeOptions}`;
+  const NODE_OPTIONS = `--max-old-space-size=256 ${nodeOptions}`;
   const program = quorate.run(['serve', '--config', file], { NODE_OPTIONS });
   const [, port] = await program.waitForOutput(/ready at http:\/\/[^:]+:(\d+)/, 120_000);
   const edge = addresses(Number(port));

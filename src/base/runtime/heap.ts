@@ -1,28 +1,62 @@
 import { executionAsyncResource } from 'node:async_hooks';
+import { totalmem } from 'node:os';
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Clock } from './clock.ts';
 
 const mebibyte = 1_048_576;
-/** The young generation, with the recommended `--max-semi-space-size=16`. */
+/** The part of the young generation that counts toward the heap limit. Nothing stays there, so more adds no capacity. */
 const youngBytes = 48 * mebibyte;
 
 /** Heap that a gateway uses without any request or cache: code, and uncollected garbage. */
 export const baselineHeapBytes = 128 * mebibyte;
 
-const oldSpaceMb = [process.env['NODE_OPTIONS'], ...process.execArgv]
-  .join(' ')
-  .match(/(?<=--max[-_]old[-_]space[-_]size=)[1-9]\d*/g)
-  ?.at(-1);
+/** Returns the value that Node.js was given for `--max-old-space-size` or `--max-semi-space-size`. */
+function flaggedMb(space: 'old' | 'semi'): number | undefined {
+  const pattern = RegExp(`(?<=--max[-_]${space}[-_]space[-_]size=)[1-9]\\d*`, 'g');
+  const value = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ').match(pattern)?.at(-1);
+  return value === undefined ? undefined : Number(value);
+}
+
+const [oldSpaceMb, semiSpaceMb] = [flaggedMb('old'), flaggedMb('semi')];
+/** The memory of the machine or the container, from which Node.js sizes the heap. */
+const memoryMb = Math.min(totalmem(), process.constrainedMemory() || Infinity) / mebibyte;
+
+/** Returns the size that Node.js 24 chooses, except that it chooses 1 MiB with 512 MiB of memory or less. */
+function semiSpaceMbFor(availableMb: number): number {
+  if (availableMb <= 1_024) return 16;
+  return availableMb <= 2_048 ? 32 : 64;
+}
+
+/** Returns the flags that size the young generation for one of several processes, unless the operator has sized it. */
+export function youngGenerationFlags(processes: number): readonly string[] {
+  return semiSpaceMb ? [] : [`--max-semi-space-size=${semiSpaceMbFor(memoryMb / processes)}`];
+}
 
 /**
- * Returns the heap limit: `--max-old-space-size` plus 48 MiB, or Node's default for this machine. V8's own figure can
- * include a young generation of 192 MiB, where nothing stays.
+ * Replaces the process, under the same ID, if Node.js has chosen a young generation that most requests would outlive.
+ * V8 reads its size only at startup. A channel to a parent process would not survive that.
  */
+export function restartIfYoungGenerationIsTiny(): void {
+  if (semiSpaceMb || memoryMb > 512 || process.channel || process.platform !== 'linux') return;
+  const { execPath, execArgv, argv, env } = process;
+  process.execve?.(
+    execPath,
+    [execPath, ...youngGenerationFlags(1), ...execArgv, ...argv.slice(1)],
+    env,
+  );
+}
+
+/** Returns the heap limit: that of the old generation plus 48 MiB. V8's own figure has the whole young generation. */
 export function heapLimitBytes(): number {
-  const configured = Number(oldSpaceMb ?? Infinity) * mebibyte + youngBytes;
-  return Math.min(getHeapStatistics().heap_size_limit, configured);
+  const total = getHeapStatistics().heap_size_limit;
+  if (oldSpaceMb) return Math.min(total, oldSpaceMb * mebibyte + youngBytes);
+  // It takes three semi-spaces, each a power of two. By default, that is less than a sixth of any heap.
+  const young = semiSpaceMb
+    ? 3 * 2 ** Math.ceil(Math.log2(semiSpaceMb)) * mebibyte
+    : Math.min(3 * semiSpaceMbFor(memoryMb) * mebibyte, Math.floor(total / 6));
+  return Math.min(total, total - young + youngBytes);
 }
 
 /**

@@ -1,4 +1,5 @@
 import cluster, { type Worker } from 'node:cluster';
+import { youngGenerationFlags } from '../../../base/runtime/heap.ts';
 import { findFreePorts } from '../../local-cluster/free-port.ts';
 import { backoffMs } from '../../../base/runtime/backoff.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -52,7 +53,8 @@ interface WorkersOptions extends WorkerSpec {
  */
 async function startWorkers(options: WorkersOptions): Promise<RunningGateway> {
   const { count, config } = options;
-  cluster.setupPrimary({ serialization: 'advanced' });
+  const execArgv = [...youngGenerationFlags(count), ...process.execArgv];
+  cluster.setupPrimary({ serialization: 'advanced', execArgv });
   // Resolve port 0 here, because replacement workers must listen on the same port.
   const [port = 0] =
     config.listen.port === 0 ? await findFreePorts([undefined]) : [config.listen.port];
