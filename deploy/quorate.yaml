@@ -178,7 +178,7 @@ limits:
   pageBytes: 4194304 # total size of the values on one page of a range
   answerBytes: 16777216 # total size of the values in the response to one operation
   readCacheBytes: 67108864 # per process, for validated reads and staleness bounds; 0 turns the cache off
-  readCacheTenantBytes: 16777216 # the part of readCacheBytes that one tenant can use
+  # readCacheTenantBytes: 16777216 # the most that one tenant can use; default: what the others do not need
   socketsMax: 10000
   subscriptionsPerSocket: 100
   operationsPerRequest: 1 # values above 1 enable HTTP batching

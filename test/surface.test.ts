@@ -117,7 +117,10 @@ test('the package keeps its entry points', () => {
 describe('the public surface of each recorded commit is preserved', () => {
   const surfaces = commits.map((commit) => JSON.parse(offered(`${commit}/surface.json`)));
   /** Limits that have been raised. Every request that the old default accepted is still accepted. */
-  const raised = ['limits.bodyBytes: default 1048576'];
+  const raised = [
+    'limits.bodyBytes: default 1048576',
+    'limits.readCacheTenantBytes: default 16777216',
+  ];
   let edge;
   beforeAll(async () => void (edge = await startSurfaceGateway({ shared: true })));
   afterAll(() => edge.close());

@@ -34,8 +34,10 @@ export const limitsSchema = z
         'Memory per process for the results of reads, up to its share of the heap. 0 turns off validated reads and the cache.',
       ),
     readCacheTenantBytes: count(64 * 1_073_741_824)
-      .default(16 * 1_048_576)
-      .describe('The part of `readCacheBytes` that one tenant can use.'),
+      .optional()
+      .describe(
+        'The part of `readCacheBytes` that one tenant can use. By default, a tenant can use what the others do not need.',
+      ),
     socketsMax: count(1_000_000)
       .default(10_000)
       .describe('Maximum number of WebSocket connections.'),

@@ -110,7 +110,7 @@ function readCacheMetrics(counter: Instruments['counter'], registry: Registry) {
     readCacheSizes,
     readCacheLookups: counter(
       'quorate_read_cache_lookups_total',
-      'Keys and pages that were looked up in the read cache, by result: validated, hit (within a staleness bound), shared, miss or paused',
+      'Keys and pages that were looked up in the read cache, by result: validated, hit (within a staleness bound), shared, miss, declined or paused',
       ['kind', 'result'],
     ),
   };

@@ -47,6 +47,7 @@ export interface EntryOrigin {
 
 export interface EntryOwner {
   readonly tenant: string;
+  hashOf(name: string): number;
   remove(entry: CacheEntry): void;
 }
 
@@ -60,6 +61,8 @@ export class CacheEntry<T = unknown> implements Charged {
   readonly bytes: number;
   readonly expiresAtMs: number;
   readonly sentMs: number;
+  readonly hash: number;
+  usedMs = 0;
   /** When the value arrived. A page omits the rows that had expired by then. */
   readonly received: Moment;
   logPosition: number;
@@ -69,14 +72,15 @@ export class CacheEntry<T = unknown> implements Charged {
   dependencies: Dependencies | undefined;
   /** The rows of a watched page that must be read again. */
   changedRows: Set<string> | undefined;
-  /** Set if a concurrent read replaces it, as in a burst of requests for a result that is not cached yet. */
-  isDuplicate = false;
+  /** False once it is read again, or replaced by a concurrent read, as in a burst of requests for a new result. */
+  isWasted = true;
   readonly #owner: EntryOwner;
   #start: Moment;
 
   constructor(owner: EntryOwner, content: EntryContent<T>, origin: EntryOrigin, received: Moment) {
     this.#owner = owner;
     this.name = content.name;
+    this.hash = owner.hashOf(content.name);
     this.value = content.value;
     this.bytes = content.bytes;
     this.expiresAtMs = content.expiresAtMs;

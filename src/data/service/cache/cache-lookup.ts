@@ -47,7 +47,7 @@ export interface FillRequest<T, R> {
   readonly resultsOf: (result: R) => readonly Filled<T>[];
 }
 
-type LookupResult = 'hit' | 'validated' | 'shared' | 'miss';
+type LookupResult = 'hit' | 'validated' | 'shared' | 'miss' | 'declined';
 
 /** One read's view of the cache. Entries hold a `T`, and the reads that fill them return an `R`. */
 export class CacheLookup<T, R> {
@@ -104,6 +104,13 @@ export class CacheLookup<T, R> {
     );
   }
 
+  /** Reports whether to poll for these entries, although other keys of their batch must be read anyway. */
+  isWorthPolling(entries: readonly CacheEntry[]): boolean {
+    if (this.isBounded || !this.cache.payoff.isLow) return true;
+    const saved = entries.reduce((sum, { bytes }) => sum + bytes, 0) / rowBytes;
+    return saved >= costs.call * this.#request.plan.need;
+  }
+
   /** Polls the entries' witnesses. Returns undefined if their latest polls are recent enough. Never rejects. */
   poll(entries: readonly CacheEntry[]): Promise<unknown> | undefined {
     const all = new Set<Witnesses>();
@@ -137,7 +144,9 @@ export class CacheLookup<T, R> {
   }
 
   use(entry: CacheEntry): void {
-    this.#deps.budget.touch(entry);
+    this.#deps.budget.touch(entry, this.#start.monotonicMs);
+    this.#deps.budget.countRead(entry.hash);
+    entry.isWasted = false;
     if (this.isBounded) entry.isBounded = true;
   }
 
@@ -193,6 +202,28 @@ export class CacheLookup<T, R> {
   sharedReceipt({ start }: Flight<R>, receipt: Receipt): Receipt {
     if (this.#isRecent(start)) return this.#boundedReceipt(start, receipt);
     return { ...receipt, elapsedMs: this.#elapsedMs() };
+  }
+
+  /** Counts a read of each name, and returns those whose results are worth keeping. An outdated entry keeps its place. */
+  admit(names: readonly string[]): readonly string[] {
+    const { budget } = this.#deps;
+    const { table } = this;
+    const needed = budget.readsToEnter(table.tenant, table.expectedBytes);
+    return names.filter((name) => {
+      const hash = table.hashOf(name);
+      budget.countRead(hash);
+      return budget.recentReads(hash) >= needed || table.entries.has(name);
+    });
+  }
+
+  /** Waits for a read whose results are not kept. */
+  async bypass<V>(reading: Promise<V>): Promise<V> {
+    this.cache.touch();
+    try {
+      return await reading;
+    } finally {
+      this.#advanceHorizon();
+    }
   }
 
   async fill({ sharedAs, scope, completes, read, resultsOf }: FillRequest<T, R>): Promise<R> {

@@ -1,4 +1,5 @@
 import { intentOf, type Cell } from '../../../replication/causality/cell.ts';
+import { forReading } from '../../../replication/causality/trimmed-cell.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { PlacedKey, Plan } from '../../../replication/coordinator/plan.ts';
 import { readMany } from '../../../replication/coordinator/read/read-many.ts';
@@ -28,7 +29,7 @@ export function readKeys(
 ): Promise<readonly (ReadResult | undefined)[]> {
   const { plan } = read;
   const lookup = cache.lookup<Cell, Results>('key', read);
-  if (!lookup) return readMany(coordinator, keys, { plan });
+  if (!lookup) return readMany(coordinator, keys, { plan, trims: true });
   return new KeyBatch(coordinator, lookup, plan).read(keys);
 }
 
@@ -83,6 +84,11 @@ class KeyBatch {
       } else missing.push(key);
     }
     lookup.count('hit', this.#results.size);
+    if (missing.length > 0 && !lookup.isWorthPolling(entries)) {
+      for (const entry of entries) lookup.use(entry);
+      await this.#fill(keys, missing);
+      return keys.map(({ ref }) => this.#results.get(ref.key));
+    }
     const polling = lookup.poll(entries);
     const validating = polling
       ? polling.then(() => this.#validate(watched))
@@ -143,31 +149,37 @@ class KeyBatch {
     if (unread.length > 0) await this.#fill(unread);
   }
 
-  async #fill(keys: readonly PlacedKey[]): Promise<void> {
+  /** Reads `keys`, and offers the cache those that are `missing`. */
+  async #fill(keys: readonly PlacedKey[], missing = keys): Promise<void> {
     const lookup = this.#lookup;
-    const names = keys.map(({ ref }) => ref.key);
-    const { position } = lookup.cache.writes;
+    const admitted = lookup.admit(missing.map(({ ref }) => ref.key));
+    lookup.count('miss', admitted.length);
+    lookup.count('declined', keys.length - admitted.length);
+    const read = async (): Promise<Results> => {
+      const results = await readMany(this.#deps, keys, { plan: this.#plan, trims: true });
+      return new Map(keys.map(({ ref }, index) => [ref.key, results[index]]));
+    };
+    const { writes } = lookup.cache;
+    const { position } = writes;
     const nowMs = this.#deps.clock.nowMs();
-    lookup.count('miss', keys.length);
-    const results = await lookup.fill({
-      sharedAs: lookup.isBounded ? names : [],
-      scope: names,
-      read: async () => {
-        const read = await readMany(this.#deps, keys, { plan: this.#plan });
-        return new Map(names.map((name, index) => [name, read[index]]));
-      },
-      resultsOf: (read) => {
-        const filled: Filled<Cell>[] = [];
-        for (const [key, result] of read)
-          if (result && !intentOf(result.cell) && !lookup.cache.writes.mayInclude(position, key))
-            filled.push(this.#toFilled(key, result, nowMs));
-        return filled;
-      },
-    });
+    const resultsOf = (results: Results): Filled<Cell>[] => {
+      const filled: Filled<Cell>[] = [];
+      for (const key of admitted) {
+        const result = results.get(key);
+        if (result && !intentOf(result.cell) && !writes.mayInclude(position, key))
+          filled.push(this.#toFilled(key, result, nowMs));
+      }
+      return filled;
+    };
+    const sharedAs = lookup.isBounded ? keys.map(({ ref }) => ref.key) : [];
+    const results = await (admitted.length > 0 || lookup.isBounded
+      ? lookup.fill({ sharedAs, scope: admitted, read, resultsOf })
+      : lookup.bypass(read()));
     for (const [key, result] of results) this.#results.set(key, result);
   }
 
-  #toFilled(name: string, { cell, receipt }: ReadResult, sentWallMs: number): Filled<Cell> {
+  #toFilled(name: string, { cell: read, receipt }: ReadResult, sentWallMs: number): Filled<Cell> {
+    const cell = forReading(read);
     const key = detached(name);
     const replicas = agreeingReplicas(receipt);
     return {

@@ -1,4 +1,5 @@
 import { intentOf, type Cell } from '../../../replication/causality/cell.ts';
+import { forReading } from '../../../replication/causality/trimmed-cell.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { PlacedKey, Target } from '../../../replication/coordinator/plan.ts';
 import type { PageBasis } from '../../../replication/coordinator/range/page-basis.ts';
@@ -166,6 +167,7 @@ class PageRead<P extends Page> {
     const lookup = this.#lookup;
     const entry = lookup.table.entries.get(this.#name);
     const witnesses = entry?.changedRows && lookup.canValidate(entry) && lookup.confirmed(entry);
+    if (!witnesses && lookup.admit([this.#name]).length === 0) return this.#readUnkept();
     // Copy them now, because starting the fill can end the entry's watch.
     const keys = [...(entry?.changedRows ?? [])];
     const nowMs = this.#deps.coordinator.clock.nowMs();
@@ -176,6 +178,15 @@ class PageRead<P extends Page> {
       read: () => (witnesses ? this.#complete(entry, { keys, witnesses }) : this.#readPage()),
       resultsOf: (page) => [this.#toFilled(page, nowMs)],
     });
+  }
+
+  /** Reads with a staleness bound still share the read. */
+  #readUnkept(): Promise<P> {
+    const lookup = this.#lookup;
+    const read = (): Promise<P> => this.#request.read(this.#request.readOptions);
+    lookup.count('declined');
+    if (!lookup.isBounded) return lookup.bypass(read());
+    return lookup.fill({ sharedAs: [this.#name], scope: [], read, resultsOf: () => [] });
   }
 
   /** Rows to keep are copied, because they would keep alive everything that the scan has passed. */
@@ -217,7 +228,7 @@ class PageRead<P extends Page> {
     const ids = witnesses.spans.map(({ tail }) => tail.replica.id);
     const placed = keys.map((key) => preferring(ids, cluster.placeKey(keyspace, key)));
     const { plan } = readOptions;
-    const results = await readMany(coordinator, placed, { plan });
+    const results = await readMany(coordinator, placed, { plan, trims: true });
     const rows = [...page.rows];
     for (const [at, key] of keys.entries()) {
       const [result, index] = [results[at], rows.findIndex((row) => row.key === key)];
@@ -230,7 +241,7 @@ class PageRead<P extends Page> {
           : placeOf && staysBare(page, { key, cell }, { bounds, placeOf }),
       );
       if (!(stays instanceof Promise ? await stays : stays)) return undefined;
-      if (row) rows[index] = { ...row, cell };
+      if (row) rows[index] = { ...row, cell: forReading(cell) };
     }
     const bytes = rows.reduce((sum, { cell }) => sum + valueBytes(cell), 0);
     return rows.length === 1 || bytes <= coordinator.pageBytes ? rows : undefined;
@@ -263,7 +274,7 @@ function pageBytes({ rows, bareKeys = [], basis }: Page, keyspace: Keyspace): nu
   let bytes = 1_000;
   for (const key of bareKeys) bytes += 200 + 2 * key.length;
   for (const { key, cell, position = '' } of all)
-    bytes += 200 + key.length + position.length + cellBytes(cell, keyspace);
+    bytes += 200 + key.length + position.length + cellBytes(forReading(cell), keyspace);
   return bytes;
 }
 
@@ -272,7 +283,7 @@ function detachedBounds({ from = '', to }: KeyBounds): NonNullable<Dependencies[
 }
 
 function detachedRow({ key, cell, position }: Row): Row {
-  const row = { key: detached(key), cell: detachedCell(cell) };
+  const row = { key: detached(key), cell: detachedCell(forReading(cell)) };
   return position === undefined ? row : { ...row, position: detached(position) };
 }
 

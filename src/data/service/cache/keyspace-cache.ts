@@ -1,4 +1,5 @@
 import type { Receipt } from '../../../replication/coordinator/receipt.ts';
+import { tokenOf } from '../../../replication/placement/token.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { ByteBudget, Charged } from './byte-budget.ts';
@@ -28,6 +29,8 @@ export interface Flight<R> {
 export interface EntryTable<T = unknown, R = unknown> extends EntryOwner {
   readonly entries: Map<string, CacheEntry<T>>;
   readonly flights: Map<string, Flight<R>>;
+  /** The size of the latest result, which stands in for that of one that has not been read yet. */
+  expectedBytes: number;
 }
 
 /** One result of a read. */
@@ -62,8 +65,6 @@ interface KeyspaceCacheDeps {
 
 const baseBytes = 4_096;
 const entryBytes = 400;
-/** A result that no staleness bound has asked for may take at most this share of its tenant's memory. */
-const maxWatchedShare = 1 / 8;
 
 /** The entries of one version of a keyspace. They are valid only together with it, so evicting it removes them. */
 export class KeyspaceCache implements Charged {
@@ -72,6 +73,7 @@ export class KeyspaceCache implements Charged {
   readonly payoff = new Payoff();
   readonly writes = new WriteLog();
   readonly logs: TenantLogs;
+  usedMs = 0;
   readonly #deps: KeyspaceCacheDeps;
   readonly #tables = { key: new Map<string, EntryTable>(), page: new Map<string, EntryTable>() };
   #watcher: Watcher | undefined;
@@ -102,7 +104,7 @@ export class KeyspaceCache implements Charged {
 
   table<T, R>(kind: 'key' | 'page', quorum: string): EntryTable<T, R> {
     let table = this.#tables[kind].get(quorum);
-    if (!table) this.#tables[kind].set(quorum, (table = this.#createTable(kind)));
+    if (!table) this.#tables[kind].set(quorum, (table = this.#createTable(kind, quorum)));
     return table as EntryTable<T, R>;
   }
 
@@ -120,7 +122,7 @@ export class KeyspaceCache implements Charged {
 
   /** Reports whether a result of this size is kept without a staleness bound. */
   mayWatch(bytes: number): boolean {
-    return bytes <= maxWatchedShare * this.#deps.budget.maxItemBytes;
+    return bytes <= this.#deps.budget.maxWatchedBytes;
   }
 
   /** Removes the key's entries, and marks the pages that can contain it as too old for any staleness bound. */
@@ -172,31 +174,44 @@ export class KeyspaceCache implements Charged {
     const before = table.entries.get(filled.name);
     if (this.#isRemoved || (before && before.currentAt.monotonicMs > origin.start.monotonicMs))
       return undefined;
-    const isBounded = origin.isBounded || before?.isBounded === true;
+    let { isBounded } = origin;
     if (before) {
-      before.isDuplicate = before.received.monotonicMs >= origin.start.monotonicMs;
+      isBounded ||= before.isBounded;
+      before.isWasted &&= before.received.monotonicMs < origin.start.monotonicMs;
       budget.release(before);
     }
     if (!isBounded && !(witnesses && this.mayWatch(filled.bytes))) return undefined;
     const entry = new CacheEntry(table, filled, origin, momentOf(clock));
+    const bytes = entryBytes + 2 * entry.name.length + entry.bytes;
+    if (!before && !this.#admits(table, entry, bytes)) return undefined;
     entry.isBounded = isBounded;
     table.entries.set(entry.name, entry);
     if (witnesses && filled.basis) this.#watcher?.add(entry, witnesses, filled.basis.dependencies);
-    budget.charge(entry, entryBytes + 2 * entry.name.length + entry.bytes);
+    budget.charge(entry, bytes);
     return entry;
   }
 
-  #createTable(kind: 'key' | 'page'): EntryTable {
+  /** Decides again after the read, because the size is now known, and other results may have taken the space. */
+  #admits(table: EntryTable, { hash }: CacheEntry, bytes: number): boolean {
+    const { budget } = this.#deps;
+    if (this.mayWatch(bytes)) table.expectedBytes = bytes;
+    return budget.recentReads(hash) >= budget.readsToEnter(this.tenant, bytes);
+  }
+
+  #createTable(kind: 'key' | 'page', quorum: string): EntryTable {
     const entries = new Map<string, CacheEntry>();
     const remove = (entry: CacheEntry): void => {
       if (entries.get(entry.name) !== entry) return;
       entries.delete(entry.name);
       // A page whose changed rows are replaced keeps its other rows.
-      if (!entry.isBounded && !entry.changedRows && !entry.isDuplicate)
+      if (!entry.isBounded && !entry.changedRows && entry.isWasted)
         this.payoff.add((-costs.keptRow[kind] * entry.bytes) / rowBytes);
       this.#watcher?.remove(entry);
     };
-    return { tenant: this.tenant, entries, flights: new Map(), remove };
+    const { tenant, storageName } = this.keyspace;
+    const seed = tokenOf(`${tenant} ${storageName} ${kind} ${quorum}`);
+    const hashOf = (name: string): number => tokenOf(name) ^ seed;
+    return { tenant, entries, flights: new Map(), expectedBytes: entryBytes, hashOf, remove };
   }
 
   #startWatching(): Watcher | undefined {

@@ -88,6 +88,12 @@ export class LogTail {
     return isReported && this.hasPosition(nowMs) ? this.#latest?.span : undefined;
   }
 
+  /** The first follower starts a new span, so that it is not sent the changes of a time in which nothing was cached. */
+  follow(follower: Follower): void {
+    if (this.followers.size === 0) this.#latest = undefined;
+    this.followers.add(follower);
+  }
+
   /** The entries of an old span have all lapsed, and its changes would be many. */
   hasPosition(nowMs: number): boolean {
     return this.#latest !== undefined && nowMs - this.#latest.span.checked.monotonicMs < maxWatchMs;

@@ -42,11 +42,10 @@ export class ReadCache {
 
   constructor(deps: ReadCacheDeps, options: ReadCacheOptions = {}) {
     const { datesByEnd = false, ...overrides } = options;
-    const limits = { ...defaultCacheLimits, ...overrides };
     this.#deps = deps;
     this.#datesByEnd = datesByEnd;
-    this.#budget = new ByteBudget(limits);
-    this.isEnabled = limits.maxBytes > 0 && limits.maxTenantBytes > 0;
+    this.#budget = new ByteBudget({ ...defaultCacheLimits, ...overrides }, deps.coordinator.clock);
+    this.isEnabled = this.#budget.maxItemBytes > 0;
     deps.coordinator.metrics.readCacheSizes.add(this.#budget);
   }
 
@@ -57,6 +56,7 @@ export class ReadCache {
       return undefined;
     const { clock, metrics } = this.#deps.coordinator;
     const cache = this.#open(keyspace);
+    cache.payoff.countRead();
     const validates = reuse.validates && cache.mayValidate(clock.monotonicMs());
     if (!validates && reuse.maxAgeMs === undefined) {
       metrics.readCacheLookups.inc({ kind, result: 'paused' });

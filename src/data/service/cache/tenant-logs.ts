@@ -40,7 +40,7 @@ export class TenantLogs {
     for (const id of replicas) {
       const tail = this.#tailOf(id);
       if (!tail) continue;
-      tail.followers.add(follower);
+      tail.follow(follower);
       if (!tail.hasPosition(nowMs)) void tail.confirm(nowMs, payoff);
     }
   }

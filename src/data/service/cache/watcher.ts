@@ -155,7 +155,7 @@ export class Watcher implements Follower {
 
   onChanges(span: Span, changes: readonly PolledChange[]): void {
     if (this.#isClosed) return;
-    this.#options.payoff.add(-costs.change * changes.length);
+    this.#options.payoff.add(-Math.min(costs.maxChanges, costs.change * changes.length));
     for (const { delivered } of this.#watches) delivered.push({ span, changes });
     for (const change of changes)
       for (const entry of this.#router.route(change, this.#options.clock)) {
