@@ -61,7 +61,7 @@ const accepted = [
   ...['text[]', 'bool[]', 'int8', 'text', 'float8'],
 ];
 const statements = [
-  [readCells, [...address, 'bool[]', 'bool[]', 'int4']],
+  [readCells, [...address, 'int4[]', 'bool[]', 'int4']],
   [swapCells, swapped],
   [acceptCells, accepted],
   [acceptOneCell, accepted.map((type) => type.replace('[]', ''))],
@@ -141,7 +141,10 @@ async function scanned<Answer extends object>(
 test.each(ways)(
   'a range page (%j) uses the index without retired cells and stops at its limit',
   async (way) => {
-    const more = [['bool[]', "'{t}'"]] as const;
+    const more = [
+      ['bool[]', "'{t}'"],
+      ['bool[]', "'{t}'"],
+    ] as const;
     const answer = await scanned<{ page: string }>(scanCells(way).text, { ...way, more });
     expect(answer).toMatchObject({ found: 10 });
     // Rows beyond the byte limit are not sent.
@@ -150,7 +153,10 @@ test.each(ways)(
 );
 
 test.each(ways)('a page digest (%j) uses the same index and matches the page', async (way) => {
-  const more = [['bool[]', "'{t}'"]] as const;
+  const more = [
+    ['bool[]', "'{t}'"],
+    ['bool[]', "'{t}'"],
+  ] as const;
   const page = await scanned<{ sum: string }>(scanCells(way).text, { ...way, more });
   const answer = await scanned<{ sum: string }>(digestCells(way).text, way);
   expect(answer).toMatchObject({ found: 10, '?column?': true, sum: page?.sum });

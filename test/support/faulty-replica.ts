@@ -190,6 +190,10 @@ export class FaultyReplica implements Replica {
   pageDigest(request: ScanRequest, options: CallOptions): Promise<PageDigest> {
     return this.#act('sum', undefined, options, () => this.inner.pageDigest(request));
   }
+  scanMany: Replica['scanMany'] = (requests, options) =>
+    this.#act('scan', undefined, options, () => this.inner.scanMany(requests));
+  pageDigests: Replica['pageDigests'] = (requests, options) =>
+    this.#act('sum', undefined, options, () => this.inner.pageDigests(requests));
   pollChanges: Replica['pollChanges'] = (request, options) =>
     this.#act('poll', undefined, options, () => this.inner.pollChanges(request));
   deleteKeyspace(

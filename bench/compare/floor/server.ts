@@ -100,7 +100,7 @@ function twoOf<T>(key: string, all: readonly T[]): readonly T[] {
 
 async function get({ key }: { key: string }): Promise<unknown> {
   const asked = twoOf(key, reads).map((item) =>
-    item.call(key, ['floor', 'floor', key, false, true]),
+    item.call(key, ['floor', 'floor', key, noSizeLimit, true]),
   );
   const [a, b] = await Promise.all(asked);
   const newest = String(a?.[1]) >= String(b?.[1]) ? a : b;
@@ -117,7 +117,7 @@ async function range({ from, first }: { from: string; first: number }): Promise<
   const [page, sum] = twoOf(from, [0, 1, 2]) as [number, number];
   const columns = ['floor', 'floor', from, first, 4_194_304];
   const [sent, told] = await Promise.all([
-    pages[page]?.call(from, [...columns, true]),
+    pages[page]?.call(from, [...columns, true, true]),
     sums[sum]?.call(from, columns),
   ]);
   if (sent?.[4] !== told?.[4]) throw new Error('the replicas differ');

@@ -64,12 +64,17 @@ export interface StoredCell {
 
 export const absentCell: StoredCell = { cell: emptyCell, digest: 0n, promised: 0 };
 
-/** A stored cell without its contents. `readDigests` returns this for large cells. */
+/** A stored cell without its contents. See `readDigests`. */
 export type CellDigest = Omit<StoredCell, 'cell'>;
 export type BriefCell = StoredCell | CellDigest;
 
-/** Size of the encoded versions at which `readDigests` omits a cell's contents. */
+/** Size of the encoded versions from which even a single cell is worth replacing by its digest. */
 export const largeCellBytes = 4_096;
+
+/** Returns the size from which `readDigests` omits contents. Among many keys, even small cells add up. */
+export function digestThreshold(keys: number, largeBytes = largeCellBytes): number {
+  return keys < 8 ? largeBytes : 0;
+}
 
 export function hasCell(response: BriefCell): response is StoredCell {
   return 'cell' in response;
@@ -135,7 +140,7 @@ export interface CellStore {
   read(ref: CellRef, options: ReadOptions): Promise<StoredCell>;
   /** Reads several cells of one keyspace, in the order of `refs`. The call succeeds or fails as a whole. */
   readMany(refs: readonly CellRef[], options: ReadOptions): Promise<readonly StoredCell[]>;
-  /** Like `readMany`, but omits the contents of cells of `largeCellBytes` or more. */
+  /** Like `readMany`, but omits the contents of cells that reach the `digestThreshold`. */
   readDigests(refs: readonly CellRef[], options: ReadOptions): Promise<readonly BriefCell[]>;
   /** Compares and swaps one cell, and appends to the change log atomically. Batched like `read`. */
   swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult>;
@@ -149,6 +154,10 @@ export interface CellStore {
   scan(request: ScanRequest, options: CallOptions): Promise<ScanPage>;
   /** Returns the digest of the page that `scan` would return. */
   pageDigest(request: ScanRequest, options: CallOptions): Promise<PageDigest>;
+  /** Like `scan` for each request, in one call that succeeds or fails as a whole. */
+  scanMany(requests: SimilarScans, options: CallOptions): Promise<readonly ScanPage[]>;
+  /** Like `scanMany`, for `pageDigest`. */
+  pageDigests(requests: SimilarScans, options: CallOptions): Promise<readonly PageDigest[]>;
   /** Deletes the rows, hints and indexes of a dropped keyspace, in batches. Nothing is written to the change log. */
   deleteKeyspace(
     keyspace: { tenant: string; storageName: string },
@@ -183,12 +192,15 @@ export interface ScanRequest extends Trimming {
   /** If true, the page includes its digest, for comparison with other replicas. */
   readonly summed?: boolean;
   /** Estimated size of the page in characters. See `SizeEstimator`. */
-  readonly expected?: number;
+  readonly expected?: number | undefined;
   /** See `CellRef.epoch`. */
   readonly epoch?: number;
   /** Pass the same instance to every replica that is asked for the same page. */
   readonly shared?: SharedPages;
 }
+
+/** One scan, or several of one index with the same direction and epoch. */
+export type SimilarScans = readonly [ScanRequest, ...ScanRequest[]];
 
 /**
  * A per-request cache of the last page received. Replicas usually return identical pages, which then need decoding only
@@ -215,8 +227,9 @@ export interface ScanPage {
 /**
  * A digest of a page, for checking whether two replicas would return the same one.
  *
- * For the same request, equal digests imply the same keys and cell digests, barring a 128-bit collision. Different
- * implementations or CPU architectures may give different digests for equal pages, which only costs fetching the page.
+ * For the same request, equal digests imply the same keys and cell digests, barring a 128-bit collision. Equal pages
+ * may have different digests, which only costs fetching the page: a digest depends on the CPU architecture, and may
+ * cover the rows that the byte limit left out.
  */
 export interface PageDigest {
   readonly sum: string;

@@ -1,12 +1,7 @@
 import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
-import type {
-  Entry,
-  RangeArguments,
-  RangeResult,
-  RequestArguments,
-} from '../../data/service/store.ts';
+import type { Entry, RangeArguments, Page, RequestArguments } from '../../data/service/store.ts';
 
-export type ScannedEdge = RangeResult['edges'][number];
+export type ScannedEdge = Page['edges'][number];
 
 /** The rows of one store read, in scan order. */
 export interface ScannedBatch {
@@ -24,10 +19,10 @@ export interface Scan {
   readonly ranges: readonly KeyBounds[];
   readonly reverse: boolean;
   readonly firstBatchSize: number;
-  readonly readPage: (page: Omit<RangeArguments, 'keyspace'>) => Promise<RangeResult>;
+  readonly readPage: (page: Omit<RangeArguments, 'keyspace'>) => Promise<Page>;
 }
 
-const maxBatchSize = 1_000;
+export const maxBatchSize = 1_000;
 
 /** Reads several ranges as one. Batches grow, so a filter that rejects most rows needs few round trips. */
 export async function* scanRanges(scan: Scan): AsyncGenerator<ScannedBatch> {
@@ -52,7 +47,7 @@ export async function* scanRanges(scan: Scan): AsyncGenerator<ScannedBatch> {
 /** Reads an index selection between the cursors in `args`. It reads backward if `args.last` is set. */
 export function scanIndex(
   args: RequestArguments<'find'>,
-  scan: { firstBatchSize: number; find: (args: RequestArguments<'find'>) => Promise<RangeResult> },
+  scan: { firstBatchSize: number; find: (args: RequestArguments<'find'>) => Promise<Page> },
 ): AsyncGenerator<ScannedBatch> {
   return scanRanges({
     ranges: [{}],
@@ -63,7 +58,7 @@ export function scanIndex(
   });
 }
 
-function nextCursor(page: RangeResult, reverse: boolean): string | undefined {
+function nextCursor(page: Page, reverse: boolean): string | undefined {
   if (reverse)
     return page.hasPreviousPage ? (page.startCursor ?? page.edges[0]?.cursor) : undefined;
   return page.hasNextPage ? (page.endCursor ?? page.edges.at(-1)?.cursor) : undefined;

@@ -104,6 +104,11 @@ export class PassingLink implements Replica {
   pageDigest(request: ScanRequest, options: CallOptions): Promise<PageDigest> {
     return this.inner.pageDigest(request, options);
   }
+  /** Reads page by page, so a defect in `scan` or `pageDigest` also applies here. */
+  scanMany: Replica['scanMany'] = (requests, options) =>
+    Promise.all(requests.map((one) => this.scan(one, options)));
+  pageDigests: Replica['pageDigests'] = (requests, options) =>
+    Promise.all(requests.map((one) => this.pageDigest(one, options)));
   putHint(hint: NewHint, options: CallOptions): Promise<void> {
     return this.inner.putHint(hint, options);
   }

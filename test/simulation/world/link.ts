@@ -154,6 +154,13 @@ export class Link implements Replica {
   pageDigest(request: ScanRequest, { deadlineMs }: CallOptions): Promise<PageDigest> {
     return this.#plain('pageDigest', deadlineMs, (to, options) => to.pageDigest(request, options));
   }
+  scanMany: Replica['scanMany'] = (requests, { deadlineMs }) => {
+    const act = (replica: Replica, options: CallOptions) => replica.scanMany(requests, options);
+    const key = requests.map(({ from }) => from).join(' ');
+    return this.#send({ name: 'scan', key, deadlineMs, writes: false, act });
+  };
+  pageDigests: Replica['pageDigests'] = (requests, { deadlineMs }) =>
+    this.#plain('pageDigest', deadlineMs, (to, options) => to.pageDigests(requests, options));
   deleteKeyspace(
     args: { tenant: string; storageName: string },
     { deadlineMs }: CallOptions,

@@ -92,6 +92,7 @@ import {
   type SwapRequest,
   type SwapResult,
   type Trimming,
+  digestThreshold,
 } from '../../../src/replication/replica/replica.ts';
 import {
   loggedVersions,
@@ -157,7 +158,7 @@ export class MemoryReplica implements Replica {
   }
   async readDigests(refs: readonly CellRef[], options?: Trimming): Promise<readonly BriefCell[]> {
     return (await this.readMany(refs, options)).map((cell) =>
-      toBriefCell(cell, this.#options.largeBytes),
+      toBriefCell(cell, digestThreshold(refs.length, this.#options.largeBytes)),
     );
   }
 
@@ -231,6 +232,9 @@ export class MemoryReplica implements Replica {
   async pageDigest(request: ScanRequest): Promise<PageDigest> {
     return toPageDigest(this.#page(request));
   }
+  scanMany: Replica['scanMany'] = (requests) => Promise.all(requests.map((one) => this.scan(one)));
+  pageDigests: Replica['pageDigests'] = (requests) =>
+    Promise.all(requests.map((one) => this.pageDigest(one)));
 
   /** A position is the number of changes that have been seen. */
   async pollChanges(request: PollRequest): Promise<PollResult> {

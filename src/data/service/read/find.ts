@@ -77,6 +77,7 @@ import { withPageErrors } from './session-errors.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { forReading } from '../../../replication/causality/trimmed-cell.ts';
+import { SharedCalls } from '../../../replication/coordinator/find/shared-calls.ts';
 
 export interface FindDeps {
   readonly coordinator: Deps;
@@ -107,7 +108,7 @@ export async function find(
   return requests.finish(scope, await requests.fitSession(scope, sessionAfter(read, [page])), page);
 }
 
-/** Like `find` for each query. The pages are read concurrently, so that their replica calls share statements. */
+/** Like `find` for each query. The pages are read concurrently, and share their replica calls. */
 export async function findEach(
   deps: FindDeps & { readonly timeouts: TimeoutRules },
   call: Call,
@@ -121,9 +122,13 @@ export async function findEach(
     mayBeStale: true,
     times: requestTimes(call, coordinator.clock, timeouts, queries.length - 1),
   });
-  const read = await startIndexRead(deps, scope, args);
+  const calls = queries.length > 1 ? new SharedCalls(coordinator.clock.monotonicMs()) : undefined;
+  const read = { ...(await startIndexRead(deps, scope, args)), calls };
   const pages: Page[] = [];
-  const maxRunning = concurrentPages(coordinator.pageBytes / scope.keyspace.maxValueBytes, queries);
+  const maxRunning = concurrentPages(
+    coordinator.pageBytes / rowBytesOf(deps, scope.keyspace),
+    queries,
+  );
   const run = async ([at, query]: [number, IndexQuery]): Promise<void> => {
     if (call.isAbandoned?.()) throw abandonedError();
     pages[at] = await readQuery(deps, read, query, call.responseSize);
@@ -143,7 +148,14 @@ export function isOverloaded(error: unknown): boolean {
 export const minConcurrentPages = 8;
 const maxConcurrentPages = 100;
 
-/** Allows more pages if they are short. `rowsPerPage` is the number of the largest values that fill a page. */
+/** Assumes the largest value until a replica has sent some. Its guard cuts off the pages that far exceed its estimate. */
+function rowBytesOf({ cluster }: FindDeps, keyspace: Keyspace): number {
+  const { targets } = cluster.placeScan(keyspace);
+  const known = targets.flatMap(({ replica }) => replica.plausibleRowBytes(keyspace) ?? []);
+  return Math.min(keyspace.maxValueBytes, known.length > 0 ? Math.max(...known) : Infinity);
+}
+
+/** Allows more pages if they are short. `rowsPerPage` is the number of values that fill a page. */
 function concurrentPages(rowsPerPage: number, queries: readonly IndexQuery[]): number {
   const rows = Math.max(1, ...queries.map(({ first, last }) => checkPage(first, last).limit));
   const fitting = Math.floor((minConcurrentPages * rowsPerPage) / rows);
@@ -158,6 +170,7 @@ interface IndexRead {
   /** Reads the session's keys that have a prefix, once. Undefined at a level that ignores the session. */
   readonly knownCells: ((keyPrefix: string) => Promise<KnownCells | undefined>) | undefined;
   readonly flags: ScanFlags;
+  readonly calls?: SharedCalls | undefined;
 }
 
 async function startIndexRead(
@@ -293,7 +306,7 @@ async function resolveIndex(
 
 async function readPage(
   deps: FindDeps,
-  { keyspace, readOptions, knownCells, flags }: IndexRead,
+  { keyspace, readOptions, knownCells, flags, calls }: IndexRead,
   selection: Selection,
   args: IndexQuery,
 ): Promise<IndexPage> {
@@ -308,7 +321,7 @@ async function readPage(
       toEntry(keyspace, key, { cell, nowMs: clock.nowMs(), ignoresLosers: true }),
       args,
     );
-  const scan = { limit, reverse, bounds, keyPrefix, positionOf };
+  const scan = { limit, reverse, bounds, keyPrefix, positionOf, calls };
   const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
     readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
   const { from, to } = selection.exact ?? selection;
@@ -344,7 +357,7 @@ type IndexPage = FoundPage & Pick<Rows, 'bareKeys'>;
 type KnownCells = ReadonlyMap<string, Cell>;
 type IndexScan = Pick<
   FindOptions,
-  'limit' | 'reverse' | 'bounds' | 'keyPrefix' | 'positionOf' | 'known'
+  'limit' | 'reverse' | 'bounds' | 'keyPrefix' | 'positionOf' | 'known' | 'calls'
 >;
 
 /** Reports for each of the session's keys whether a page that was read without it would be the same with it. */
@@ -372,7 +385,7 @@ async function readIndex(
   const { coordinator, cluster, reader } = deps;
   const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
   const { merges } = policies[keyspace.conflicts];
-  const options = { ...scan, plan: readOptions.plan, selection, merges, resolve };
+  const options = { ...scan, plan: readOptions.plan, selection, merges, resolve, trims: true };
   try {
     const placed = cluster.placeRange(keyspace, prefixBounds(scan.keyPrefix));
     return await withPageErrors(readOptions, findPage(coordinator, placed, options));

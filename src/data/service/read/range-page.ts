@@ -107,7 +107,8 @@ export async function readRange(
         return readLeadingRanges(cluster.placeRange(keyspace, bounds), {
           ...size,
           place: (part) => cluster.placeScan(keyspace, part),
-          read: (placed) => range(deps, placed, { ...size, plan: options.plan, resolve }),
+          read: (placed) =>
+            range(deps, placed, { ...size, plan: options.plan, resolve, trims: true }),
         });
       },
     },

@@ -11,7 +11,7 @@ import type { RangeSource } from '../range/range-source.ts';
 import { hasPreparedWrite, resolveRows, type ResolveIntent } from '../range/resolve-intents.ts';
 import { readMany } from '../read/read-many.ts';
 import { observeStamp, unresolvedWriteIds } from '../read/read.ts';
-import type { Receipt } from '../receipt.ts';
+import { recordRepairs } from '../range/range-report.ts';
 
 interface CandidateOptions {
   readonly plan: Plan;
@@ -96,7 +96,7 @@ export class CandidateReader {
       const result = results[index];
       if (!result) return;
       cells.set(key, result.cell);
-      this.#record(result.receipt);
+      recordRepairs(result.receipt, this);
     });
     return cells;
   }
@@ -119,12 +119,5 @@ export class CandidateReader {
 
   #isUnresolved(cell: Cell): boolean {
     return this.#plan.writeBack && unresolvedWriteIds(cell, []).length > 0;
-  }
-
-  #record({ replicas }: Receipt): void {
-    for (const { replica, status } of replicas) {
-      if (status === 'STALE' || status === 'REPAIRED') this.stale.add(replica);
-      if (status === 'REPAIRED') this.repaired.add(replica);
-    }
   }
 }

@@ -3,19 +3,14 @@ import type { StoreError } from '../../../base/errors.ts';
 import { contains } from '../../indexing/selection.ts';
 import { keyAt } from '../../indexing/terms.ts';
 import { charsOf } from '../../replica/guard/traffic.ts';
-import type { ScanPage } from '../../replica/replica.ts';
+import type { ScanPage, Replica } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { respondersOf, type PageBasis } from '../range/page-basis.ts';
 import { PageFill, rowsThatFit, valueBytes } from '../range/page-fill.ts';
 import { RangeFetcher, type ScanPosition } from '../range/range-fetcher.ts';
 import { frontierOf } from '../range/range-frontier.ts';
 import { END, PageOrder, type ScanMark } from '../range/range-order.ts';
-import {
-  checkRangeCapacity,
-  rangeError,
-  rangeReceipt,
-  type RangeOptions,
-} from '../range/range-report.ts';
+import { checkRangeCapacity, rangeError, rangeReceipt } from '../range/range-report.ts';
 import type { PlacedRange, Scanner } from '../range/placed-range.ts';
 import { RangeQuorum } from '../range/range-quorum.ts';
 import { decideBatchSize, shouldEndEarly } from '../range/scan-budget.ts';
@@ -26,18 +21,22 @@ import { CandidateReader } from './candidates.ts';
 import { overflowError, withOverflow, type OverflowQuery } from './overflow.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 import { takeSlice } from '../../../base/runtime/time-slices.ts';
+import type { SharedCalls } from './shared-calls.ts';
+import type { FirstPage, PageQuery } from './first-pages.ts';
+import { observeStamp, unresolvedWriteIds } from '../read/read.ts';
+import { hasPreparedWrite } from '../range/resolve-intents.ts';
 
 const parsedCharsPerMs = 200_000;
 
-export interface FindOptions extends RangeOptions, OverflowQuery {
-  /** The half-open range of positions that the page may cover. */
-  readonly bounds: { readonly from: string; readonly to: string };
+export interface FindOptions extends PageQuery, OverflowQuery {
   /** Only keys with this prefix can match. The replicas list others too, which are passed without being read. */
   readonly keyPrefix: string;
   /** Returns the one position at which a key with this cell belongs, or undefined if it does not match. */
   readonly positionOf: (key: string, cell: Cell) => string | undefined;
   /** Cells that the caller has read already. They are considered even if no replica lists them. */
   readonly known?: ReadonlyMap<string, Cell> | undefined;
+  /** Pass the same instance for queries that start together. */
+  readonly calls?: SharedCalls | undefined;
 }
 
 export interface FoundRow {
@@ -70,15 +69,64 @@ export interface FoundPage {
  * many overflow entries.
  */
 export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
-  const { plan, selection, bounds } = options;
-  const scannerOf = (replica: Scanner): Scanner =>
-    withOverflow(replica, { ...options, clock: deps.clock });
-  const scan = { ...bounds, index: selection.index.id, scannerOf };
+  const { plan, calls, known } = options;
+  const read = async (current: PlacedRange): Promise<FoundPage> => {
+    const isShared = calls && !known && current.groups.length === 1;
+    const first = isShared && (await calls.firstPage(deps, current, options));
+    return (
+      (first && (await asResult(deps, current, first, options))) || merge(deps, current, options)
+    );
+  };
   return traced(deps, { name: 'find', plan }, () =>
-    retryOnStaleTopology(deps.clock, { placed, plan }, (current) =>
-      new IndexMerge(deps, new RangeQuorum({ ...current, ...scan }, plan), options).page(),
-    ),
+    retryOnStaleTopology(deps.clock, { placed, plan }, read),
   );
+}
+
+/** Returns the first page as the result, if it is complete and each entry is a committed match at its own position. */
+async function asResult(
+  deps: Deps,
+  { convergence }: PlacedRange,
+  { page, receipt, replicas }: FirstPage,
+  { limit, keyPrefix, positionOf }: FindOptions,
+): Promise<FoundPage | undefined> {
+  const found = page.cells.map(({ key: position, stored: { cell } }) => ({
+    position,
+    key: keyAt(position),
+    cell,
+  }));
+  const isMatch = ({ position, key, cell }: FoundRow): boolean =>
+    key.startsWith(keyPrefix) &&
+    !hasPreparedWrite(cell) &&
+    unresolvedWriteIds(cell, []).length === 0 &&
+    positionOf(key, cell) === position;
+  const rows = rowsThatFit(found, { limit, bytes: deps.pageBytes });
+  const others = found.slice(rows.length);
+  if (others.length === 0 && !page.exhausted) return undefined;
+  const checks = mapInTurn(deps, found, isMatch);
+  if ((checks instanceof Promise ? await checks : checks).includes(false)) return undefined;
+  if (convergence.isLww) for (const { cell } of found) observeStamp(deps, cell);
+  deps.metrics.quorums.inc({ kind: 'find', verdict: 'met' });
+  const basis = { replicas, others, next: others[0]?.position };
+  return { rows, more: others.length > 0, foreignRows: 0, receipt, basis };
+}
+
+function merge(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
+  const { plan, selection, merges, bounds, calls } = options;
+  const scannerOf = (replica: Replica): Scanner =>
+    withOverflow(calls?.scannerOf(replica) ?? replica, { selection, merges, clock: deps.clock });
+  const scan = { ...placed, ...bounds, index: selection.index.id, scannerOf };
+  return new IndexMerge(deps, new RangeQuorum(scan, plan), options).page();
+}
+
+/** Maps rows with a function that parses their values. Returns a promise if it has to wait for its turn or a merge. */
+function mapInTurn<Row extends { readonly cell: Cell }, Result>(
+  { clock }: Deps,
+  rows: readonly Row[],
+  evaluate: (row: Row) => Result,
+): Result[] | Promise<Result[]> {
+  const run = () => mapWithPauses(clock, rows, evaluate);
+  const estimatedMs = rows.reduce((sum, { cell }) => sum + charsOf(cell), 0) / parsedCharsPerMs;
+  return (estimatedMs > 1 ? takeSlice(clock, estimatedMs) : undefined)?.then(run) ?? run();
 }
 
 const bytesPerCostUnit = 4_096;
@@ -117,7 +165,8 @@ class IndexMerge {
     this.#options = options;
     this.#order = new PageOrder(options.reverse);
     this.#fill = new PageFill({ limit: options.limit, bytes: deps.pageBytes });
-    this.#fetcher = new RangeFetcher(deps, quorum, { ...options, order: this.#order });
+    const shared = options.calls && { sinceMs: options.calls.startMs, pages: 1 };
+    this.#fetcher = new RangeFetcher(deps, quorum, { ...options, order: this.#order, shared });
     this.#candidates = new CandidateReader(deps, quorum, {
       plan: options.plan,
       resolve: options.resolve,
@@ -140,11 +189,8 @@ class IndexMerge {
       if (shouldEndEarly(plan, clock, this.#skipped)) return this.#finish(this.#decidedUpTo);
       // Responses may have arrived while candidates were being read.
       if (!isCaughtUp || frontier !== this.#frontier()) continue;
-      this.#fetcher.fetchNeeded(this.#position);
-      const leftMs = plan.deadlineMs - clock.monotonicMs();
-      if (leftMs <= 0) throw this.#error('late');
-      if (!this.#fetcher.canStillMeet) throw this.#error('unreachable');
-      await this.#fetcher.waitForProgress(leftMs, this.#position);
+      const verdict = await this.#fetcher.advance(this.#position);
+      if (verdict) throw this.#error(verdict);
     }
   }
 
@@ -199,15 +245,9 @@ class IndexMerge {
     return this.#evaluateEach(unread);
   }
 
-  /** Returns a promise if it has to wait for its turn or for a merge. */
   #evaluateEach(cells: Iterable<readonly [key: string, cell: Cell]>): unknown {
-    const { clock } = this.#deps;
-    const all = [...cells];
-    const evaluate = () => mapWithPauses(clock, all, ([key, cell]) => this.#evaluate(key, cell));
-    const estimatedMs = all.reduce((sum, [, cell]) => sum + charsOf(cell), 0) / parsedCharsPerMs;
-    return (
-      (estimatedMs > 1 ? takeSlice(clock, estimatedMs) : undefined)?.then(evaluate) ?? evaluate()
-    );
+    const rows = Array.from(cells, ([key, cell]) => ({ key, cell }));
+    return mapInTurn(this.#deps, rows, ({ key, cell }) => this.#evaluate(key, cell));
   }
 
   #pass(position: string): void {

@@ -15,7 +15,7 @@ export interface PlacedRange extends KeyBounds {
   /** The ID of the index to scan instead of the keys. The bounds are then positions. */
   readonly index?: string;
   /** Wraps the scans of each replica. */
-  readonly scannerOf?: (replica: Scanner) => Scanner;
+  readonly scannerOf?: (replica: Replica) => Scanner;
   readonly convergence: Convergence;
   readonly epoch: number;
   readonly replicationFactor: number;

@@ -50,7 +50,7 @@ export async function differingKeys(
 ): Promise<readonly DivergentKey[]> {
   const { returned, holders, others, reverse, options } = args;
   const order = new PageOrder(reverse);
-  const scanOptions = { reverse, shared: new SharedPages() };
+  const scanOptions = { reverse, shared: new SharedPages(), trims: true };
   const sources = others.map((target) => new RangeSource(target, placed, scanOptions));
   const usable = sources.filter(({ state }) => state !== 'FAILED');
   await Promise.all(usable.map((source) => source.fetch(options)));

@@ -26,6 +26,12 @@ export interface ScanPosition extends ScanProgress {
   readonly bytes: number;
 }
 
+interface FetcherOptions extends RangeOptions {
+  readonly order: PageOrder;
+  /** Set if several queries share their calls: when they started, and for how many pages each fetch stands. */
+  readonly shared?: { readonly sinceMs: number; readonly pages: number } | undefined;
+}
+
 /**
  * Decides which replicas a range read calls, and how long it waits for each.
  *
@@ -59,7 +65,7 @@ export class RangeFetcher {
   /** Whether to also query replicas beyond the quorum. */
   #queriesAll = true;
 
-  constructor(deps: Deps, quorum: RangeQuorum, args: RangeOptions & { order: PageOrder }) {
+  constructor(deps: Deps, quorum: RangeQuorum, args: FetcherOptions) {
     const { placed, conditions, required } = quorum;
     this.#deps = deps;
     this.#quorum = quorum;
@@ -67,11 +73,11 @@ export class RangeFetcher {
     this.#limit = Math.min(maxFetchSize, args.limit + 1);
     this.#order = args.order;
     this.#hedge = deps.hedging.forCall('scan');
-    const scanOptions = { reverse: args.reverse, shared: new SharedPages() };
+    const scanOptions = { reverse: args.reverse, shared: new SharedPages(), trims: args.trims };
     const targets = sortByHealth(placed.targets, 'read');
     this.sources = targets.map((target) => new RangeSource(target, placed, scanOptions));
-    const usesDigests =
-      placed.groups.length === 1 && required > 1 && this.#limit >= minDigestPageSize;
+    const hasManyRows = args.shared !== undefined || this.#limit >= minDigestPageSize;
+    const usesDigests = placed.groups.length === 1 && required > 1 && hasManyRows;
     this.#needsOneReplica = required === 1 && conditions.every(({ need }) => need === 1);
     const spansRegions = targets.some(({ isRemote }) => isRemote);
     const isShared = placed.groups.length > 1;
@@ -79,10 +85,12 @@ export class RangeFetcher {
     const isSmall = placed.groups.every(({ length }) => targets.length < 2 * length);
     const takesTurns = isShared && isSmall && !spansRegions;
     this.#shares = isShared ? new FetchShares(placed.shares, this.#limit, args.order) : undefined;
-    this.#rotation = usesDigests ? this.#rotate('sum') : [];
-    this.#preferred = takesTurns ? this.#rotate('read') : this.sources;
+    this.#rotation = usesDigests ? this.#rotate('sum', args) : [];
+    this.#preferred = takesTurns ? this.#rotate('read', args) : this.sources;
     if (usesDigests || (takesTurns && !this.#needsOneReplica))
-      this.#queriesAll = deps.repair.comparisonBudget.tryTake(this.#limit);
+      this.#queriesAll = deps.repair.comparisonBudget.tryTake(
+        this.#limit * (args.shared?.pages ?? 1),
+      );
     else if (spansRegions && !this.#needsOneReplica) this.#queriesAll = false;
     this.#isSelective = spansRegions || takesTurns;
   }
@@ -116,14 +124,18 @@ export class RangeFetcher {
     }
   }
 
-  /** True if every group still has enough usable replicas. */
-  get canStillMeet(): boolean {
+  /** Fetches what is needed, and waits for a response or a hedge. Returns a verdict if the quorum cannot be met. */
+  advance(position: ScanPosition): 'late' | 'unreachable' | Promise<undefined> {
+    this.fetchNeeded(position);
+    const leftMs = this.#plan.deadlineMs - this.#deps.clock.monotonicMs();
+    if (leftMs <= 0) return 'late';
     const usable = this.sources.filter(({ state }) => state !== 'FAILED');
-    return satisfiesGroups(this.#quorum.conditions, isAmong(usable));
+    if (!satisfiesGroups(this.#quorum.conditions, isAmong(usable))) return 'unreachable';
+    return this.#waitForProgress(leftMs, position);
   }
 
   /** Waits for the next response, and hedges if a single slow replica is blocking the page. */
-  async waitForProgress(leftMs: number, position: ScanPosition): Promise<void> {
+  async #waitForProgress(leftMs: number, position: ScanPosition): Promise<undefined> {
     const inFlight = this.sources.filter(({ state }) => state === 'IN_FLIGHT');
     const hasUnqueried = !this.#queriesAll && this.sources.some(({ state }) => state === 'IDLE');
     const slow = hasUnqueried ? inFlight.at(-1) : this.#blockingSource(inFlight);
@@ -220,10 +232,10 @@ export class RangeFetcher {
   }
 
   /** Rotates among equally healthy replicas, because a full page costs several times as much as a digest. */
-  #rotate(rankedBy: 'sum' | 'read'): readonly RangeSource[] {
+  #rotate(rankedBy: 'sum' | 'read', { shared }: FetcherOptions): readonly RangeSource[] {
     const { targets } = this.#quorum.placed;
     const nowMs = this.#deps.clock.monotonicMs();
-    const from = Math.floor(nowMs / rotationMs) % targets.length;
+    const from = Math.floor((shared?.sinceMs ?? nowMs) / rotationMs) % targets.length;
     const rotated = withBusiestLast([...targets.slice(from), ...targets.slice(0, from)], nowMs);
     const sourceOf = (target: Target) => this.sources.filter((source) => source.target === target);
     // With digests, rank by their latency. A slow replica still sends them, so its recovery is noticed.

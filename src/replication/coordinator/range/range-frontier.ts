@@ -46,7 +46,7 @@ export function agreedPage(
 
 type Page = ScanPage['cells'];
 
-function isSamePage(a: Page, b: Page): boolean {
+export function isSamePage(a: Page, b: Page): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;
   return a.every(({ key, stored }, index) => {

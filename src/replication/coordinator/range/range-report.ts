@@ -1,5 +1,5 @@
 import { cannot, StoreError } from '../../../base/errors.ts';
-import { IndexNotReadyError, StaleTopologyError } from '../../replica/replica.ts';
+import { IndexNotReadyError, StaleTopologyError, type Trimming } from '../../replica/replica.ts';
 import { overloaded, regionDetail } from '../errors.ts';
 import { votersOf, type Plan } from '../plan.ts';
 import { inRegion, unmetGroup } from '../region-quorum.ts';
@@ -9,7 +9,7 @@ import type { ResolveIntent } from './resolve-intents.ts';
 import type { Receipt } from '../receipt.ts';
 import { createAttempt, outcomeOf, roundedMs } from '../attempt.ts';
 
-export interface RangeOptions {
+export interface RangeOptions extends Trimming {
   readonly plan: Plan;
   /** The maximum number of entries. The byte limit can end a page earlier. */
   readonly limit: number;
@@ -88,6 +88,17 @@ function shortageOf({ conditions, required }: RangeQuorum, sources: readonly Ran
     (short?.replicas.filter(isAmong(among)) ?? among).length;
   const counts = { alive: count(alive), received: count(ready) };
   return { region: short?.region, required: short?.need ?? required, ...counts };
+}
+
+/** Adds what the read of one key found to the IDs of a page's stale and repaired replicas. */
+export function recordRepairs(
+  { replicas }: Receipt,
+  { stale, repaired }: { readonly stale: Set<string>; readonly repaired: Set<string> },
+): void {
+  for (const { replica, status } of replicas) {
+    if (status === 'STALE' || status === 'REPAIRED') stale.add(replica);
+    if (status === 'REPAIRED') repaired.add(replica);
+  }
 }
 
 export function rangeReceipt(

@@ -9,6 +9,7 @@ import {
   type ScanRequest,
   type SharedPages,
   type StoredCell,
+  type Trimming,
 } from '../../replica/replica.ts';
 import { isCutShort } from '../../replica/guard/size-estimator.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -42,6 +43,11 @@ export interface FetchOptions {
   readonly summed?: boolean;
 }
 
+interface SourceOptions extends Trimming {
+  readonly reverse: boolean;
+  readonly shared: SharedPages;
+}
+
 interface ScanBounds extends KeyBounds, Pick<PlacedRange, 'scannerOf'> {
   readonly tenant: string;
   readonly storageName: string;
@@ -59,6 +65,7 @@ export class RangeSource {
   readonly #scanner: Scanner;
   readonly #reverse: boolean;
   readonly #shared: SharedPages;
+  readonly #trims: boolean | undefined;
   /** Cells by key. The latest page is added lazily, on the first lookup. */
   readonly #cells = new Map<string, StoredCell>();
   #latest: ScanPage['cells'] = [];
@@ -86,12 +93,13 @@ export class RangeSource {
   /** Responses to all but the latest call are ignored. */
   #callId = 0;
 
-  constructor(target: Target, bounds: ScanBounds, args: { reverse: boolean; shared: SharedPages }) {
+  constructor(target: Target, bounds: ScanBounds, args: SourceOptions) {
     this.target = target;
     this.#bounds = bounds;
     this.#scanner = bounds.scannerOf?.(target.replica) ?? target.replica;
     this.#reverse = args.reverse;
     this.#shared = args.shared;
+    this.#trims = args.trims;
     const { votes, state, reason } = target.replica;
     if (!votes) {
       this.state = 'FAILED';
@@ -176,7 +184,7 @@ export class RangeSource {
     });
   }
 
-  /** Reads keys that the replica did not list. Never rejects; on failure, the source no longer covers any key. */
+  /** Reads keys in full, listed or not. Never rejects; on failure, the source no longer covers any key. */
   readKeys(keys: readonly string[], args: FetchOptions): Promise<void> {
     const { tenant, storageName, epoch } = this.#bounds;
     const refs = keys.map((key) => ({ tenant, storageName, key, epoch }));
@@ -209,11 +217,22 @@ export class RangeSource {
   #requestFrom(position: string | undefined, args: FetchOptions): ScanRequest {
     const { tenant, storageName, epoch, index, from, to } = this.#bounds;
     const { limit, bytes, summed = false } = args;
-    const bounds = this.#reverse
-      ? { from, to: position ?? to }
-      : { from: position === undefined ? from : keyAfter(position), to };
-    const scanOptions = { reverse: this.#reverse, limit, bytes, summed, shared: this.#shared };
-    return { tenant, storageName, epoch, index, ...bounds, ...scanOptions };
+    const reverse = this.#reverse;
+    return {
+      tenant,
+      storageName,
+      epoch,
+      index,
+      from: reverse || position === undefined ? from : keyAfter(position),
+      to: reverse ? (position ?? to) : to,
+      reverse,
+      limit,
+      bytes,
+      summed,
+      shared: this.#shared,
+      trims: this.#trims,
+      expected: undefined,
+    };
   }
 
   #storeFirstPage({ cells, exhausted, sum }: ScanPage): void {

@@ -8,9 +8,15 @@ import { respondersOf, type PageBasis } from './page-basis.ts';
 import { isLive, PageFill } from './page-fill.ts';
 import type { Plan } from '../plan.ts';
 import { repairKey, type KeyRepair } from './range-repair.ts';
-import { unresolvedWriteIds, observeStamp } from '../read/read.ts';
+import { unresolvedWriteIds, observeStamp, read } from '../read/read.ts';
 import type { Receipt } from '../receipt.ts';
-import { rangeError, rangeReceipt, checkRangeCapacity, type RangeOptions } from './range-report.ts';
+import {
+  rangeError,
+  rangeReceipt,
+  checkRangeCapacity,
+  type RangeOptions,
+  recordRepairs,
+} from './range-report.ts';
 import type { PlacedRange } from './placed-range.ts';
 import { isAmong, RangeQuorum } from './range-quorum.ts';
 import { remainingGroups, satisfiesGroups } from '../region-quorum.ts';
@@ -24,6 +30,7 @@ import { hasPreparedWrite, resolveRows, type ResolveIntent } from './resolve-int
 import { decideBatchSize, shouldEndEarly } from './scan-budget.ts';
 import type { RangeSource, SummedPage } from './range-source.ts';
 import { RangeFetcher, type ScanPosition } from './range-fetcher.ts';
+import { needFullRead } from '../../causality/trimmed-cell.ts';
 
 export interface RangePage {
   /** The live keys, in the requested order. */
@@ -81,7 +88,7 @@ class RangeMerge {
   #decidedUpTo: string | undefined;
   /** The number of deleted or expired keys passed so far. */
   #skipped = 0;
-  #hasResolved = false;
+  #hasReadMore = false;
   /** Keys that only some replicas listed. */
   readonly #unlisted: string[] = [];
   /** The first page and the replicas that hold it, if it was accepted without a per-key merge. */
@@ -114,11 +121,8 @@ class RangeMerge {
       if (isTruncated) break;
       // Received keys are still undecided, or responses arrived while keys were decided, so do not fetch yet.
       if (!isCaughtUp || frontier !== this.#frontier()) continue;
-      this.#fetcher.fetchNeeded(this.#position);
-      const leftMs = this.#plan.deadlineMs - clock.monotonicMs();
-      if (leftMs <= 0) throw this.#error('late');
-      if (!this.#fetcher.canStillMeet) throw this.#error('unreachable');
-      await this.#fetcher.waitForProgress(leftMs, this.#position);
+      const verdict = await this.#fetcher.advance(this.#position);
+      if (verdict) throw this.#error(verdict);
     }
     this.#deps.metrics.quorums.inc({ kind: 'range', verdict: 'met' });
     const rows = this.#rows.slice(0, this.#fill.count);
@@ -135,7 +139,7 @@ class RangeMerge {
   }
 
   #basis(): PageBasis | undefined {
-    if (this.#hasResolved || this.#stale.size > 0 || this.#repaired.size > 0) return undefined;
+    if (this.#hasReadMore || this.#stale.size > 0 || this.#repaired.size > 0) return undefined;
     const others = this.#rows.slice(this.#fill.count, this.#fill.count + 1);
     return { replicas: respondersOf(this.#sources), others, next: others[0]?.key };
   }
@@ -227,7 +231,7 @@ class RangeMerge {
     // Concurrent repairs are batched into one statement per replica.
     await Promise.all(repairs);
     if (decided.some(({ cell }) => hasPreparedWrite(cell))) {
-      this.#hasResolved = true;
+      this.#hasReadMore = true;
       await resolveRows(decided, this.#resolve);
     }
     for (const row of decided) this.#addRow(row, nowMs);
@@ -261,6 +265,12 @@ class RangeMerge {
       stored: source.stored(key) ?? absentCell,
     }));
     const { cell, behind } = converge(copies, this.#placed.convergence);
+    // The join of trimmed cells only tells the page how much room to expect.
+    if (needFullRead(copies)) {
+      // The second read may leave out the replica that differs.
+      this.#deps.repair.schedule(this.#placed.placeKey(key), Promise.resolve(copies));
+      return { cell, repaired: this.#readInFull(key) };
+    }
     for (const { store } of behind) this.#stale.add(store.id);
     const holds = (id: string): boolean => !behind.some(({ store }) => store.id === id);
     const needed = remainingGroups(conditions, listing.map(({ id }) => id).filter(holds)) ?? [];
@@ -280,6 +290,13 @@ class RangeMerge {
       this.#deps.repair.schedule(request, Promise.resolve(copies));
     }
     return { cell };
+  }
+
+  async #readInFull(key: string): Promise<Cell> {
+    this.#hasReadMore = true;
+    const { cell, receipt } = await read(this.#deps, this.#placed.placeKey(key), this.#plan);
+    recordRepairs(receipt, { stale: this.#stale, repaired: this.#repaired });
+    return cell;
   }
 
   async #repair(key: string, args: Omit<KeyRepair, 'key' | 'plan'>): Promise<Cell> {

@@ -21,7 +21,7 @@ interface FullRead {
 
 /**
  * Reads full cells from the first replica and digests from the others, so that a large value is transferred once
- * instead of N times, as in Cassandra. Small cells are always sent in full, because the statement and the row cost as
+ * instead of N times, as in Cassandra. A few small cells are sent in full, because the statement and the row cost as
  * much as the cell.
  *
  * A digest counts as a response only once a full cell with that digest has arrived. If the full read differs, fails or

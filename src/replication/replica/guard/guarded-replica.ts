@@ -33,6 +33,7 @@ import {
   type ScanRequest,
   type SwapRequest,
   type SwapResult,
+  type SimilarScans,
 } from '../replica.ts';
 import { MaintenanceCalls } from './maintenance-calls.ts';
 import { isCutShort, SizeEstimator } from './size-estimator.ts';
@@ -40,6 +41,7 @@ import { tracedCall } from './traced-call.ts';
 import { Traffic, readLoad, writeLoad, type Load, type InFlightLimits } from './traffic.ts';
 
 const repairingReason = 'the replica is being repaired and does not count toward quorums yet';
+const maxCharsTogether = 1_048_576;
 const healthyRejections = [
   StaleTopologyError,
   IndexNotReadyError,
@@ -162,6 +164,8 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   isFullFor(tenant: string): boolean {
     return this.#traffic.isFullFor(tenant);
   }
+  plausibleRowBytes: SizeEstimator['plausibleRowBytes'] = (keyspace) =>
+    this.#sizes.plausibleRowBytes(keyspace);
 
   ping(options: CallOptions): Promise<ReplicaIdentity> {
     return this.guard('ping', () => this.inner.ping(options));
@@ -219,6 +223,31 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   pageDigest: Replica['pageDigest'] = (request, options) => {
     const send = () => this.inner.pageDigest(request, options);
     const load: Load = { type: 'sum', tenant: request.tenant };
+    return this.#requireVote(options, () => this.#measure('sum_up', load, send));
+  };
+  /** Like `scan`. Pages that are large together take a call each, so that each must pass the in-flight limit. */
+  scanMany: Replica['scanMany'] = async (requests, options) => {
+    const sizes = this.#sizes;
+    const chars = requests.reduce((sum, request) => sum + sizes.estimateScan(request), 0);
+    if (chars > maxCharsTogether)
+      return Promise.all(requests.map((one) => this.scan(one, options)));
+    const [first, ...others] = requests;
+    const limited = (one: ScanRequest) => sizes.withEstimate(one, sizes.maxPlausibleBytes(one));
+    const sent: SimilarScans = [limited(first), ...others.map(limited)];
+    const load: Load = { type: 'scan', tenant: first.tenant, calls: sent.length, chars };
+    const send = () => this.inner.scanMany(sent, options);
+    const pages = await this.#requireVote(options, () => this.#measure('scan', load, send));
+    const completing = pages.map(async (page, at) => {
+      const [request, asked] = [requests[at], sent[at]] as [ScanRequest, ScanRequest];
+      sizes.recordScan(asked, page);
+      const isCut = asked.bytes < request.bytes && isCutShort(request, page);
+      return isCut ? this.#scan(request, options) : page;
+    });
+    return Promise.all(completing);
+  };
+  pageDigests: Replica['pageDigests'] = (requests, options) => {
+    const send = () => this.inner.pageDigests(requests, options);
+    const load: Load = { type: 'sum', tenant: requests[0].tenant, calls: requests.length };
     return this.#requireVote(options, () => this.#measure('sum_up', load, send));
   };
   pollChanges: Replica['pollChanges'] = (request, options) => {

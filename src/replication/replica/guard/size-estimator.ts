@@ -31,6 +31,12 @@ export class SizeEstimator {
     return factor * this.estimateScan(request) + request.limit * rowBytes + pageBytes;
   }
 
+  /** Like `maxPlausibleBytes`, for one row. Returns undefined for a keyspace with no samples. */
+  plausibleRowBytes(keyspace: Keyspace): number | undefined {
+    const row = this.#rowChars.get(keyspaceId(keyspace));
+    return row === undefined ? undefined : tolerance.factor * row + tolerance.rowBytes;
+  }
+
   /** Returns 0 for a keyspace with no samples. */
   estimateRead(refs: readonly CellRef[]): number {
     const [first] = refs;
@@ -38,9 +44,10 @@ export class SizeEstimator {
     return Math.ceil(refs.length * (row ?? 0));
   }
 
-  withEstimate(request: ScanRequest): ScanRequest {
+  withEstimate(request: ScanRequest, maxBytes = Infinity): ScanRequest {
     const isKnown = this.#rowChars.has(keyspaceId(request));
-    return isKnown ? { ...request, expected: this.estimateScan(request) } : request;
+    const expected = isKnown ? this.estimateScan(request) : undefined;
+    return { ...request, bytes: Math.min(request.bytes, maxBytes), expected };
   }
 
   /** Records the page's row size. The estimate rises immediately but falls only halfway per sample. */

@@ -34,7 +34,7 @@ import { alone } from './batching/call-kind.ts';
 import { SharedConnections } from './batching/shared-connections.ts';
 import { callKinds, pingKind } from './calls/cell-calls.ts';
 import { createPreparer } from './calls/prepare-calls.ts';
-import { onlyCell, readDigests, readInFull } from './calls/read-calls.ts';
+import { onlyReply, readDigests, readInFull } from './calls/read-calls.ts';
 import type { Hint, HintClaim, HintRemoval, NewHint } from '../hint-store.ts';
 import { deleteKeyspace } from './delete-keyspace.ts';
 import { raiseFence, waitForEarlierWriters } from './fence.ts';
@@ -133,7 +133,7 @@ export class PostgresReplica implements Replica {
   }
 
   read(ref: CellRef, options: ReadOptions): Promise<StoredCell> {
-    return this.readMany([ref], options).then(onlyCell);
+    return this.readMany([ref], options).then(onlyReply);
   }
 
   readMany: Replica['readMany'] = (refs, options) => readInFull(this.#reads, refs, options);
@@ -189,13 +189,19 @@ export class PostgresReplica implements Replica {
     return this.#writes.call(kind, undefined, deadlineMs);
   }
 
-  scan(request: ScanRequest, { deadlineMs }: CallOptions): Promise<ScanPage> {
-    return this.#reads.call(scanKind(request), request, deadlineMs);
+  scan(request: ScanRequest, options: CallOptions): Promise<ScanPage> {
+    return this.scanMany([request], options).then(onlyReply);
   }
 
-  pageDigest(request: ScanRequest, { deadlineMs }: CallOptions): Promise<PageDigest> {
-    return this.#reads.call(pageDigestKind(request), request, deadlineMs);
+  pageDigest(request: ScanRequest, options: CallOptions): Promise<PageDigest> {
+    return this.pageDigests([request], options).then(onlyReply);
   }
+
+  scanMany: Replica['scanMany'] = (requests, { deadlineMs }) =>
+    this.#reads.call(scanKind(requests), requests, deadlineMs);
+
+  pageDigests: Replica['pageDigests'] = (requests, { deadlineMs }) =>
+    this.#reads.call(pageDigestKind(requests), requests, deadlineMs);
 
   pollChanges: Replica['pollChanges'] = (request, { deadlineMs }) =>
     this.#reads.call(pollKind, request, deadlineMs);

@@ -1,22 +1,37 @@
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
-import { joinTokens } from '../../../data/service/join-tokens.ts';
 import { policies } from '../../../data/metadata/policies.ts';
 import { isOverloaded, minConcurrentPages } from '../../../data/service/read/find.ts';
 import { checkCount, checkPage } from '../../../data/service/request/validation.ts';
-import type { Call, FindEachResult, RangeResult, Request } from '../../../data/service/store.ts';
+import type {
+  Call,
+  FindEachResult,
+  RangeResult,
+  Request,
+  Entry,
+  Page,
+  RequestArguments,
+} from '../../../data/service/store.ts';
 import { LookupLimitError } from '../lookups/lookup-memory.ts';
 import { QueryFields } from '../query-fields.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { allowsEveryKey, planScan } from '../scan-plan.ts';
-import { scanIndex, type ScannedBatch } from '../scan-ranges.ts';
+import { scanIndex, type ScannedBatch, maxBatchSize } from '../scan-ranges.ts';
 import type { UserRequest } from '../user-request.ts';
 import { checkVisibleIndex } from '../visible-members.ts';
 import { IndexScanLimit } from './index-scan-limit.ts';
-import { UnfilteredReads } from './unfiltered-reads.ts';
+import { UnfilteredReads, unfilteredCall } from './unfiltered-reads.ts';
 import { fillPage, minFilteredBatchSize, toConnection } from './visible-page.ts';
 import { withSessionAfterFilter } from './visible-session.ts';
 import { readWholePage, readWholePages } from './whole-page.ts';
+import { StoreError } from '../../../base/errors.ts';
+
+type IndexQuery = Request<'findEach'>['queries'][number];
+
+/** Rules need the value of every row. */
+const withValues = { omitValues: false, allowsBareKeys: false } as const;
+/** Bounds the pages and lookups that wait in memory to be filtered. */
+const maxQueriesTogether = 100;
 
 /**
  * Reads a page of the index entries that the user may see. Unlike a range, it also scans keys that their name alone
@@ -30,8 +45,7 @@ export async function findVisible(
   args: Request<'find'>,
   call: Call,
 ): Promise<RangeResult> {
-  const { deps } = request;
-  const { limit, reverse } = checkPage(args.first, args.last);
+  checkPage(args.first, args.last);
   const fields = new QueryFields(request, args);
   request.sharePolls(call);
   const planned = await request.settle(
@@ -46,22 +60,45 @@ export async function findVisible(
       () => allowsEveryKey(readableKeys(request)),
       () => findVisible(request, args, call),
     );
-  let verdict = planned;
+  const page = await filterPage(request, { args, call, fields, verdict: planned });
+  return withSession(request, call, [page], page);
+}
+
+interface PlannedQuery {
+  readonly args: Request<'find'>;
+  readonly call: Call;
+  readonly fields: QueryFields;
+  readonly verdict: RuleVerdict;
+  /** The store's first page, if it has been read. The verdict then rests on lookups that were read after it. */
+  readonly firstPage?: Page;
+}
+
+async function filterPage(request: UserRequest, query: PlannedQuery): Promise<Page> {
+  const { args, call, fields } = query;
+  const { limit, reverse } = checkPage(args.first, args.last);
+  let { verdict, firstPage } = query;
   // A page of a random size would rarely be requested again.
   const isPadded = verdict === 'UNDECIDED';
   const reads = new UnfilteredReads(request, isPadded ? { ...call, bypassesCache: true } : call);
   const scanLimit = new IndexScanLimit(request, reads, reverse);
-  // Rules need the value of every row.
-  const unfiltered = { ...args, omitValues: false, allowsBareKeys: false };
+  const read = async (batch: RequestArguments<'find'>): Promise<Page> => {
+    const found = await request.deps.store.scan(reads.call(), {
+      ...batch,
+      ...withValues,
+      kind: 'find',
+    });
+    // The query's verdict takes the place of the rules for these rows, so its lookups must be as recent as they are.
+    if (verdict === 'ALLOW' && (query.firstPage || request.lookups.size > 0))
+      verdict = await request.confirm(() => fields.decide());
+    return found;
+  };
   const page = await fillPage(request, {
     limit,
-    batches: scanIndex(unfiltered, {
+    batches: scanIndex(args, {
       firstBatchSize: firstBatchSize(request, verdict, limit),
       async find(batch) {
-        const found = await deps.store.scan(reads.call(), { ...batch, kind: 'find' });
-        // The query's verdict takes the place of the rules for these rows, so its lookups must be as recent as they are.
-        if (verdict === 'ALLOW' && request.lookups.size > 0)
-          verdict = await request.confirm(() => fields.decide());
+        const found = firstPage ?? (await read(batch));
+        firstPage = undefined;
         return reads.record(found);
       },
     }),
@@ -70,46 +107,119 @@ export async function findVisible(
     findStop: (batch, scanned) => scanLimit.findStop(batch, scanned),
   });
   const receipt = withoutReplicaActivity(reads.receipt);
-  const visible = page.edges.map(({ entry }) => entry);
-  const minStampUs = Math.floor(deps.coordinator.clock.nowMs() * 1_000);
-  const result = { ...toConnection(page, args, (entry) => reads.release(entry, args)), receipt };
+  return { ...toConnection(page, args, (entry) => reads.release(entry, args)), receipt };
+}
+
+function withSession<Result extends object>(
+  request: UserRequest,
+  call: Call,
+  pages: readonly Page[],
+  result: Result,
+): Promise<Result & { readonly session: string }> {
+  const visible: Entry[] = [];
+  for (const { edges } of pages) for (const { entry } of edges) visible.push(entry);
+  const minStampUs = Math.floor(request.nowMs * 1_000);
   return withSessionAfterFilter(request, call, { scope: {}, visible, minStampUs }, result);
 }
 
 /**
  * Runs each query as a `find` would, with its own lookups and their limits. They share the rules and the deadline. If
- * the user may read every key, they stay one call of the store.
+ * the user may read every key, they stay one call of the store, and so do the first pages of those that are allowed.
  */
 export async function findEachVisible(
   request: UserRequest,
   args: Request<'findEach'>,
   call: Call,
 ): Promise<FindEachResult> {
-  const { store } = request.deps;
   const { queries, ...shared } = args;
   checkCount(queries.length, 'queries');
   checkVisibleIndex(request.keyspace, args.index);
   request.sharePolls(call);
-  // This request has read no lookups, so a rule that needs one that is not cached leaves the decision to each query.
   const isAllowed = () => allowsEveryKey(readableKeys(request));
-  if (isAllowed())
+  if (await request.settle(isAllowed, () => false))
     return request.confirmRead(readWholePages(request, args, call), isAllowed, () =>
       findEachVisible(request, args, call),
     );
-  const pages: RangeResult[] = [];
-  const run = async ([at, query]: [number, (typeof queries)[number]]): Promise<void> => {
-    const own = request.fork();
-    try {
-      pages[at] = await findVisible(own, { ...query, ...shared, kind: 'find' }, call);
-    } finally {
-      own.releaseLookups();
-    }
-  };
-  const lacksRoom = (error: unknown) => error instanceof LookupLimitError || isOverloaded(error);
-  await forEachWithRoom(queries.entries(), minConcurrentPages, run, lacksRoom);
-  const sessions = pages.map(({ session }) => session);
-  const session = (await joinTokens(store, request.caller, sessions)) ?? call.options.session ?? '';
-  return { pages, session };
+  const pages: Page[] = [];
+  for (let start = 0; start < queries.length; start += maxQueriesTogether) {
+    const some = queries.slice(start, start + maxQueriesTogether);
+    const firstPages = await withOwnLookups(request, call, (own) =>
+      readFirstPages(own, { ...shared, queries: some }, call),
+    );
+    const run = ([at, query]: [number, IndexQuery]): Promise<void> =>
+      withOwnLookups(request, call, async (own) => {
+        const [one, firstPage] = [
+          { ...query, ...shared, kind: 'find' } as const,
+          firstPages.get(query),
+        ];
+        pages[start + at] = await (firstPage
+          ? filterPage(own, {
+              args: one,
+              call,
+              fields: new QueryFields(own, one),
+              verdict: 'ALLOW',
+              firstPage,
+            })
+          : findVisible(own, one, call));
+      });
+    await forEachWithRoom(some.entries(), minConcurrentPages, run, lacksRoom);
+  }
+  return withSession(request, call, pages, { pages });
+}
+
+function withOwnLookups<T>(
+  request: UserRequest,
+  call: Call,
+  work: (own: UserRequest) => Promise<T>,
+): Promise<T> {
+  const own = request.fork();
+  own.sharePolls(call);
+  return work(own).finally(() => own.releaseLookups());
+}
+
+function lacksRoom(error: unknown): boolean {
+  return error instanceof LookupLimitError || isOverloaded(error);
+}
+
+/**
+ * Returns the unfiltered first pages of the queries that the rules allow both before and after the read. It returns
+ * none if they do not fit in memory together, since hidden rows may be the cause.
+ */
+async function readFirstPages(
+  request: UserRequest,
+  args: Request<'findEach'>,
+  call: Call,
+): Promise<ReadonlyMap<IndexQuery, Page | undefined>> {
+  const { keyspace, index } = args;
+  const all = args.queries.map((query) => ({
+    query,
+    fields: new QueryFields(request, { ...query, keyspace, index }),
+  }));
+  const isAllowed = ({ fields }: { fields: QueryFields }) => fields.decide() === 'ALLOW';
+  try {
+    const allowed = await request.settle(
+      () => all.filter(isAllowed),
+      () => false,
+    );
+    if (allowed.length === 0) return new Map();
+    const queries = allowed.map(({ query }) => {
+      const { limit, reverse } = checkPage(query.first, query.last);
+      const size = Math.min(firstBatchSize(request, 'ALLOW', limit), maxBatchSize);
+      return reverse ? { ...query, last: size } : { ...query, first: size };
+    });
+    const unfiltered = unfilteredCall(request.remaining(call));
+    const { pages } = await request.deps.store.scan(unfiltered, {
+      ...args,
+      ...withValues,
+      queries,
+    });
+    const confirmed = await request.confirm(() => allowed.map(isAllowed));
+    return new Map(allowed.map(({ query }, at) => [query, confirmed[at] ? pages[at] : undefined]));
+  } catch (error) {
+    if (isOverloaded(error) || (error instanceof StoreError && error.code === 'LIMIT_EXCEEDED'))
+      return new Map();
+    throw error;
+  }
 }
 
 function readableKeys(request: UserRequest) {

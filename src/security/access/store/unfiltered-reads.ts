@@ -50,7 +50,7 @@ export class UnfilteredReads {
     return withTimeLeft(unfilteredCall(this.#call, refusesStale), leftMs);
   }
 
-  record<Result extends StoreResult>(result: Result): Result {
+  record<Result extends Pick<StoreResult, 'receipt'>>(result: Result): Result {
     this.#receipts.push(result.receipt);
     return result;
   }

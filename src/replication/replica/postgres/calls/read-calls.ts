@@ -8,6 +8,7 @@ import {
   type SharedCells,
   type StoredCell,
   type Trimming,
+  digestThreshold,
 } from '../../replica.ts';
 import { oldestEpoch } from '../../topology-fence.ts';
 import type { Batcher } from '../batching/batcher.ts';
@@ -50,13 +51,13 @@ function readKind(sizeLimit: (keys: number) => number): CallKind<ReadCall, Reply
       nameOf: ({ refs }, _replica, index) => refName(refs[index] as CellRef),
     },
     values: (calls) => {
-      const columns: [string[], string[], string[], boolean[], boolean[]] = [[], [], [], [], []];
+      const columns: [string[], string[], string[], number[], boolean[]] = [[], [], [], [], []];
       for (const { refs, digestOnly, trims = false } of calls)
         for (const { tenant, storageName, key } of refs) {
           columns[0].push(tenant);
           columns[1].push(storageName);
           columns[2].push(key);
-          columns[3].push(digestOnly);
+          columns[3].push(digestOnly ? digestThreshold(refs.length) : noSizeLimit);
           columns[4].push(trims);
         }
       return [...columns, sizeLimit(columns[0].length)];
@@ -137,7 +138,7 @@ async function readOmitted(
   return cells;
 }
 
-export function onlyCell([first]: readonly StoredCell[]): StoredCell {
-  if (!first) throw new Error('expected one cell for a single-key read; got none');
+export function onlyReply<Reply>([first]: readonly Reply[]): Reply {
+  if (!first) throw new Error('expected one reply to a call for one key or page; got none');
   return first;
 }

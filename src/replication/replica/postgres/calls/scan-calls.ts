@@ -4,11 +4,13 @@ import {
   type PageDigest,
   type ScanPage,
   type ScanRequest,
+  type SimilarScans,
 } from '../../replica.ts';
-import { byPosition, type CallKind } from '../batching/call-kind.ts';
+import { indexByPosition, type CallKind } from '../batching/call-kind.ts';
 import { missingIdentityError } from './cell-calls.ts';
 import { parsePage } from './scan-page.ts';
 import { scanCells, digestCells } from '../statements/scan-statements.ts';
+import type { Row } from '../connection/connection.ts';
 
 const rowsPerCostUnit = 50;
 /** Also the most rows that a batched digest may cover. */
@@ -48,16 +50,22 @@ const digestKinds = new Map(
   variants.map((variant) => [nameOf(variant), createDigestKind(variant)]),
 );
 
-/** Returns the call kind for a scan. Kinds are cached, because only calls with the same kind object are batched. */
-export function scanKind(request: ScanRequest): CallKind<ScanRequest, ScanPage> {
-  const { expected = Infinity } = request;
-  const variant = variantOf(request, expected <= smallPage.chars);
+type ScanKind<Reply> = CallKind<SimilarScans, readonly Reply[]>;
+
+/** Returns the call kind for scans. Kinds are cached, because only calls with the same kind object are batched. */
+export function scanKind(scans: SimilarScans): ScanKind<ScanPage> {
+  const isSmall = scans.every(({ expected = Infinity }) => expected <= smallPage.chars);
+  const variant = variantOf(scans[0], isSmall);
   return pageKinds.get(nameOf(variant)) ?? createPageKind(variant);
 }
 
-export function pageDigestKind(request: ScanRequest): CallKind<ScanRequest, PageDigest> {
-  const variant = variantOf(request, request.limit <= digestRowsPerCostUnit);
+export function pageDigestKind(scans: SimilarScans): ScanKind<PageDigest> {
+  const variant = variantOf(scans[0], rowCountOf(scans) <= digestRowsPerCostUnit);
   return digestKinds.get(nameOf(variant)) ?? createDigestKind(variant);
+}
+
+function rowCountOf(scans: SimilarScans): number {
+  return scans.reduce((rows, { limit }) => rows + limit, 0);
 }
 
 function variantOf({ reverse, to, index }: ScanRequest, isSmall: boolean): ScanVariant {
@@ -69,88 +77,108 @@ function nameOf({ reverse, bounded, indexed, isSmall }: ScanVariant): string {
   return `${reverse}/${bounded}/${indexed}/${isSmall}`;
 }
 
-function createPageKind(variant: ScanVariant): CallKind<ScanRequest, ScanPage> {
+function createPageKind(variant: ScanVariant): ScanKind<ScanPage> {
   return {
-    ...scanDefaults('scan'),
+    ...scanDefaults('scan', variant),
     statement: scanCells(variant),
-    ...(variant.isSmall ? batched : unbatched),
-    sizeOf: ({ limit }) => 1 + limit / rowsPerCostUnit,
-    // A range keeps only its latest page from each replica.
-    cells: { nameOf: ({ shared, from = '' }, replica) => `${replica}\0${shared?.id ?? from}` },
-    values: (scans) => [
-      ...boundColumns(scans, variant),
-      scans.map(({ summed }) => summed === true),
-    ],
-    replies: byPosition((row, scan) => {
-      if (!row) return missingIdentityError();
-      if (row[readyColumn] === false) return new IndexNotReadyError();
-      const [, , found, text, sum] = row as readonly [
-        number,
-        string,
-        number,
-        string | null,
-        string,
+    sizeOf: (scans) => scans.length + rowCountOf(scans) / rowsPerCostUnit,
+    cells: {
+      count: (scans) => scans.length,
+      // A range keeps only its latest page from each replica.
+      nameOf: (scans, replica, at) =>
+        `${replica}\0${scans[at]?.shared?.id ?? scans[at]?.from ?? ''}`,
+    },
+    values: (calls) => {
+      const scans = calls.flat();
+      return [
+        ...boundColumns(calls, variant),
+        scans.map(({ summed }) => summed === true),
+        scans.map(({ trims }) => trims === true),
       ];
+    },
+    replies: byPage((row, scan) => {
+      const [, , found, text, sum] = row as PageRow<string>;
       const cells = parsePage(text, scan.shared);
       const exhausted = found < scan.limit && cells.length === found;
-      const page = { cells, exhausted, ...(scan.summed ? { sum: { sum, exhausted } } : {}) };
-      return row[overflowColumn] === true ? { ...page, hasOverflow: true } : page;
+      return scan.summed ? { cells, exhausted, sum: { sum, exhausted } } : { cells, exhausted };
     }),
   };
 }
 
-function createDigestKind(variant: ScanVariant): CallKind<ScanRequest, PageDigest> {
+function createDigestKind(variant: ScanVariant): ScanKind<PageDigest> {
   return {
-    ...scanDefaults('sum'),
+    ...scanDefaults('sum', variant),
     statement: digestCells(variant),
-    ...(variant.isSmall ? batched : unbatched),
-    sizeOf: ({ limit }) => 1 + limit / digestRowsPerCostUnit,
-    values: (scans) => boundColumns(scans, variant),
-    replies: byPosition((row, { limit }) => {
-      if (!row) return missingIdentityError();
-      if (row[readyColumn] === false) return new IndexNotReadyError();
-      const [, , found, isTruncated, sum] = row as readonly [
-        number,
-        string,
-        number,
-        boolean | null,
-        string,
-      ];
-      const digest = { sum, exhausted: found < limit && !isTruncated };
-      return row[overflowColumn] === true ? { ...digest, hasOverflow: true } : digest;
+    sizeOf: (scans) => scans.length + rowCountOf(scans) / digestRowsPerCostUnit,
+    values: (calls) => boundColumns(calls, variant),
+    replies: byPage((row, { limit }) => {
+      const [, , found, isTruncated, sum] = row as PageRow<boolean>;
+      return { sum, exhausted: found < limit && !isTruncated };
     }),
   };
 }
 
-function scanDefaults(name: string) {
-  const keyOf = ({ tenant, storageName, from = '' }: ScanRequest): string =>
-    `${tenant}\0${storageName}\0${from}`;
-  const epochOf = ({ epoch }: ScanRequest) => epoch;
-  return { name, writes: false, incarnationColumn: 1, keyOf, epochOf } as const;
+type PageRow<Body> = readonly [
+  n: number,
+  responder: string,
+  found: number,
+  body: Body | null,
+  sum: string,
+];
+
+/** Builds `replies` from one row per page. The first row of a call has the state of its index. */
+function byPage<Reply>(parse: (row: Row, scan: ScanRequest) => Reply): ScanKind<Reply>['replies'] {
+  return (rows, calls) => {
+    const rowOf = indexByPosition(rows);
+    let position = 0;
+    return calls.map((scans) => {
+      const own = scans.map(() => rowOf[(position += 1)]);
+      if (own.includes(undefined)) return missingIdentityError();
+      if (own[0]?.[readyColumn] === false) return new IndexNotReadyError();
+      const replies = scans.map((scan, at) => parse(own[at] as Row, scan));
+      const hasOverflow = own[0]?.[overflowColumn] === true;
+      return hasOverflow ? replies.map((reply) => ({ ...reply, hasOverflow })) : replies;
+    });
+  };
+}
+
+function scanDefaults(name: string, { isSmall }: ScanVariant) {
+  return {
+    name,
+    writes: false,
+    incarnationColumn: 1,
+    keyOf: ([{ tenant, storageName, from = '' }]: SimilarScans) =>
+      `${tenant}\0${storageName}\0${from}`,
+    epochOf: ([{ epoch }]: SimilarScans) => epoch,
+    rowsOf: (scans: SimilarScans) => scans.length,
+    ...(isSmall ? batched : unbatched),
+  };
 }
 
 function boundColumns(
-  requests: readonly ScanRequest[],
+  calls: readonly SimilarScans[],
   { bounded, indexed }: ScanVariant,
 ): readonly unknown[] {
-  const scans = indexed ? requests.map(withinIndex) : requests;
-  return [
+  const scans = calls.flat();
+  const bounds = indexed ? scans.map(withinIndex) : scans;
+  const columns: unknown[] = [
     scans.map(({ tenant }) => tenant),
     scans.map(({ storageName }) => storageName),
-    scans.map(({ from = '' }) => from),
+    bounds.map(({ from = '' }) => from),
     scans.map(({ limit }) => limit),
     scans.map(({ bytes }) => Math.min(bytes, maxPageBytes)),
-    ...(bounded ? [scans.map(({ to }) => to)] : []),
-    ...(indexed ? [scans.map(({ index }) => index)] : []),
   ];
+  if (bounded) columns.push(bounds.map(({ to }) => to));
+  if (!indexed) return columns;
+  const areFirst = calls.flatMap((call) => call.map((_, at) => at === 0));
+  return [...columns, scans.map(({ index }) => index), areFirst];
 }
 
 /** Narrows the bounds to the index's positions, which start with its ID and then "!" or ":". */
-function withinIndex(request: ScanRequest): ScanRequest {
+function withinIndex(request: ScanRequest): Pick<ScanRequest, 'from' | 'to'> {
   const [first, end] = [`${request.index ?? ''}!`, `${request.index ?? ''};`];
   const { from = first, to = end } = request;
   return {
-    ...request,
     from: compareKeys(from, first) < 0 ? first : from,
     to: compareKeys(to, end) > 0 ? end : to,
   };

@@ -1,7 +1,7 @@
 import { overflowPrefixes } from '../../../indexing/terms.ts';
-import { batchInput } from './batch-input.ts';
+import { batchInput, type Columns } from './batch-input.ts';
 import { keyspaceColumn } from './digest-statements.ts';
-import { responder, type Statement } from './statements.ts';
+import { responder, type Statement, trimmedOutcomes } from './statements.ts';
 
 /** Separates the rows of a page. See `scanCells`. */
 export const rowSeparator = '\u001e';
@@ -15,7 +15,7 @@ interface ScanShape {
 }
 
 /**
- * Builds the statement that reads one page per call. Keys are compared by bytes against bounds, never with LIKE or a
+ * Builds the statement that reads one page per input row. Keys are compared by bytes against bounds, never with LIKE or a
  * locale.
  *
  * The byte limit is applied on the server, and `found` is the row count before it. Excluded rows are never fetched from
@@ -25,15 +25,15 @@ interface ScanShape {
  * separators are safe because keys and cells are JSON, which escapes control characters.
  */
 export function scanCells(shape: ScanShape): Statement {
-  const page = `string_agg(case when ${fits} then concat_ws(E'\\x1f', digest, promised, emptied, to_json(key), siblings, context, outcomes) end, E'\\x1e' order by ${orderOf(shape)})`;
+  const page = `string_agg(case when ${fits} then concat_ws(E'\\x1f', digest, promised, emptied, to_json(key), siblings, context, ${trimmedOutcomes}) end, E'\\x1e' order by ${orderOf(shape)})`;
   return {
     name: `quorate_scan_${nameOf(shape)}`,
     text: `
     select i.n, ${responder}, p.found, p.page, p.sum${indexState(shape)}
-    from ${input(shape, 'summed')}
+    from ${input(shape, { summed: 'bool', trims: 'bool' })}
     cross join lateral (
-      select count(*)::int as found, ${page} as page, ${digestSql(`i.summed and (${fits})`)} as sum
-      from ${rowsSql(shape)}
+      select count(*)::int as found, ${page} as page, ${digestSql('i.summed')} as sum
+      from (select s.*, sum(own) over (order by ${orderOf(shape)} rows unbounded preceding) as bytes from ${rowsSql(shape)}) c
     ) p`,
   };
 }
@@ -49,7 +49,7 @@ export function digestCells(shape: ScanShape): Statement {
     select i.n, ${responder}, p.found, p.found > 1 and p.bytes > i.room, p.sum${indexState(shape)}
     from ${input(shape)}
     cross join lateral (
-      select count(*)::int as found, max(bytes) as bytes, ${digestSql(fits)} as sum
+      select count(*)::int as found, sum(own) as bytes, ${digestSql('true')} as sum
       from ${rowsSql(shape)}
     ) p`,
   };
@@ -76,7 +76,7 @@ function digestSql(condition: string): string {
 const listed = `(tenant || '/' || keyspace) = (i.tenant || '/' || i.keyspace)
             and (tenant = i.tenant and keyspace = i.keyspace) is true and (retired_at = gone_at) is not true`;
 
-const cellColumns = `siblings, context, digest, promised, outcomes, emptied,
+const cellColumns = `siblings, context, digest, promised, outcomes, emptied, intent,
             octet_length(siblings) + octet_length(context) + octet_length(outcomes) as own`;
 
 /**
@@ -94,12 +94,15 @@ const entriesSql = `
           where e.tenant = i.tenant and e.keyspace = i.keyspace and e.position >= i.low and e.position < i.high
             and substr(e.position, length(i.index) + 1, 1) in (':', '!')`;
 
-/** Adds two last columns, from the same snapshot as the entries: whether the index is ready, and has overflow entries. */
+/**
+ * Adds two last columns to the first page of each call, from the same snapshot as the entries: whether the index is
+ * ready, and has overflow entries.
+ */
 function indexState({ indexed }: ScanShape): string {
   if (!indexed) return '';
   return `,
-      coalesce((select i.index = any (k.ready) from index_catalogs k where k.tenant = i.tenant and k.keyspace = i.keyspace), false),
-      coalesce(${overflowPrefixes.map(hasEntrySql).join(', ')}, false)`;
+      case when i.is_first then coalesce((select i.index = any (k.ready) from index_catalogs k where k.tenant = i.tenant and k.keyspace = i.keyspace), false) end,
+      case when i.is_first then coalesce(${overflowPrefixes.map(hasEntrySql).join(', ')}, false) end`;
 }
 
 /** The order keeps the planner on the primary key, as in `rowsSql`. */
@@ -115,21 +118,16 @@ function rowsSql({ reverse, bounded, indexed }: ScanShape): string {
           select key, ${cellColumns}
           from cells where ${listed} and key >= i.low ${bounded ? 'and key < i.high' : ''} and digest <> 0
           order by ${keyspaceColumn} ${reverse ? 'desc' : 'asc'}, ${order}`;
-  return `(
-        select s.*, sum(own) over (order by ${order} rows unbounded preceding) as bytes
-        from (${indexed ? `${entriesSql} order by ${order}` : keysSql}
-          limit i.most
-        ) s
-      ) s`;
+  return `(${indexed ? `${entriesSql} order by ${order}` : keysSql} limit i.most) s`;
 }
 
 /** Optional columns come last, so that both statements share the other parameter numbers. */
-function input({ bounded, indexed }: ScanShape, extraColumn?: 'summed'): string {
+function input({ bounded, indexed }: ScanShape, extraColumns?: Columns): string {
   return `replica r cross join ${batchInput({
     ...{ tenant: 'text', keyspace: 'text', low: 'text', most: 'int4', room: 'int8' },
     ...(bounded && { high: 'text' }),
-    ...(indexed && { index: 'text' }),
-    ...(extraColumn && { [extraColumn]: 'bool' }),
+    ...(indexed && { index: 'text', is_first: 'bool' }),
+    ...extraColumns,
   })}`;
 }
 

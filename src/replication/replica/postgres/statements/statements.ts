@@ -1,4 +1,3 @@
-import { largeCellBytes } from '../../replica.ts';
 import { keyColumns, batchInput, parameterAfter, matchesCall } from './batch-input.ts';
 
 /** A named SQL statement. Data path statements take a batch, as one array per column with one element per call. */
@@ -39,21 +38,21 @@ export const trimmedMark = '-';
 export const trimmedOutcomes = `case when c.outcomes = '' or not i.trims or c.intent is not null
   or strpos(c.outcomes, '"settlement":') > 0 or strpos(c.outcomes, '],[') > 0 then c.outcomes else '${trimmedMark}' end`;
 
-const read = { ...keyColumns, digest_only: 'bool', trims: 'bool' } as const;
+const read = { ...keyColumns, digest_from: 'int4', trims: 'bool' } as const;
 
 /**
  * Reads each cell as one string, or null if it is absent. This avoids per-column overhead and makes equal cells cheap
  * to detect. The separator is safe because the fields are JSON, which escapes control characters.
  *
- * The first row also names the responding incarnation, since a proxy may have rerouted the connection. If `digest_only` is
- * set, a large cell returns only its first three fields and is not fetched from TOAST. Otherwise a cell that reaches the
+ * The first row also names the responding incarnation, since a proxy may have rerouted the connection. A cell that
+ * reaches `digest_from` returns only its first three fields and is not fetched from TOAST. Otherwise one that reaches the
  * limit in the last parameter returns only its size.
  */
 export const readCells: Statement = {
   name: 'quorate_read',
   text: `
     select i.n, (
-        select case when i.digest_only and octet_length(c.siblings) >= ${largeCellBytes} then concat_ws(E'\\x1f', c.digest, c.promised, c.emptied)
+        select case when octet_length(c.siblings) >= i.digest_from then concat_ws(E'\\x1f', c.digest, c.promised, c.emptied)
           when octet_length(c.siblings) >= ${parameterAfter(read)}::int4 then octet_length(c.siblings)::text
           else concat_ws(E'\\x1f', c.digest, c.promised, c.emptied, c.siblings, c.context, ${trimmedOutcomes}) end
         from cells c where ${matchesCall}),
