@@ -149,6 +149,36 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
       expect(await install(3, [])).toMatchObject({ ready: [] });
     });
 
+    test('applies to every page of a call, and to no other call of the statement', async () => {
+      await build(1, ['1', '2']);
+      for (const key of 'abc') await put(key, termsAt(1, `1:${key}`, `2:${key}`));
+      await put('long', termsAt(1, '2!TOO_MANY_ELEMENTS'));
+      const scansOf = (index) =>
+        [...'abcd'].map((from) =>
+          scanOf({ index, from: `${index}:${from}`, limit: 2, summed: true, expected: 100 }),
+        );
+      for (const [one, many] of [
+        ['scan', 'scanMany'],
+        ['pageDigest', 'pageDigests'],
+      ]) {
+        const calls = ['1', '2', '3'].map(scansOf);
+        const alone = await Promise.allSettled(
+          calls.map((scans) =>
+            Promise.all(scans.map((request) => replica[one](request, inTime()))),
+          ),
+        );
+        const together = await Promise.allSettled(
+          calls.map((scans) => replica[many](scans, inTime())),
+        );
+        expect(together).toEqual(alone);
+        expect(together.map(({ value, reason }) => reason?.name ?? value[3].hasOverflow)).toEqual([
+          undefined,
+          true,
+          'IndexNotReadyError',
+        ]);
+      }
+    });
+
     test('is deleted with its keyspace, along with the entries', async () => {
       await build();
       await put('a', termsAt(1, '1:x'));

@@ -22,6 +22,7 @@ import {
 import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 import { openReplica } from '../support/store.ts';
+import { forReading } from '../../src/replication/causality/trimmed-cell.ts';
 
 /** A replica, with access to its internals. */
 interface Subject {
@@ -774,5 +775,48 @@ describe.each([
     );
     expect(left).toEqual([]);
     expect((await replica.read(other, inTime())).digest).not.toBe(0n);
+  });
+
+  const attempts = [
+    ['a', 1],
+    ['b', 2],
+  ];
+  test.each([
+    ['one attempt', { minted: attempts.slice(1) }, true],
+    ['a ballot', { ballot: 7, lineage: [3, 0] }, true],
+    ['two attempts of a put', { minted: attempts }, false],
+    ['two attempts of an edit', { edited: attempts }, false],
+    ['a doubted write', { settlement: { stage: 'doubted' } }, false],
+    ['a fence', { settlement: { stage: 'fenced' } }, false],
+  ])('trims a record with %s as forReading does', async (_name, more, isTrimmed) => {
+    const record = { fingerprint: 'f', applied: true, atUs: 1 };
+    const cell = {
+      ...next(emptyCell),
+      outcomes: new Map([
+        ['a', record],
+        ['b', { ...record, ...more }],
+      ]),
+    };
+    await swap(cell, 0n, 'k');
+    expect(forReading(cell).isTrimmed === true).toBe(isTrimmed);
+    const page = { tenant: 't', storageName, reverse: false, limit: 1, bytes: 1_000 };
+    const reads = [true, false].map(async (trims) => {
+      const stored = { cell: trims ? forReading(cell) : cell, digest: digestOf(cell), promised: 0 };
+      expect(await replica.read(ref('k'), { ...inTime(), trims })).toEqual(stored);
+      expect((await replica.scan({ ...page, trims }, inTime())).cells).toEqual([
+        { key: 'k', stored },
+      ]);
+    });
+    await Promise.all(reads);
+  });
+
+  test('sends only the digests of eight small cells', async () => {
+    const [cell, keys] = [next(emptyCell), [...'abcdefgh']];
+    for (const key of keys) await swap(cell, 0n, key);
+    const digests = await replica.readDigests(
+      keys.map((key) => ref(key)),
+      inTime(),
+    );
+    expect(digests).toEqual(keys.map(() => ({ digest: digestOf(cell), promised: 0 })));
   });
 });

@@ -92,6 +92,7 @@ import { transactionControls } from './transactions.ts';
 import { uniqueControls } from './unique.ts';
 import { userWriteControls } from './user-writes.ts';
 import { validatedReadControls } from './validated-reads.ts';
+import { sharedReadControls } from './shared-reads.ts';
 
 /** A deliberate defect and the scenario whose checker must catch it. */
 export interface Control {
@@ -499,6 +500,7 @@ export const controls: readonly Control[] = [
   ...documentControls,
   ...loneWriterControls,
   ...attemptControls,
+  ...sharedReadControls,
   ...lossControls,
   ...cuttingControls,
   ...accessControls,

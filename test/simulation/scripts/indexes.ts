@@ -38,3 +38,23 @@ export const countWithFailedPage: Script = async (stage) => {
   const count = await runCount(driver, space, random, { conditions: [], pageSize: 2 });
   if (count) counts.push(count);
 };
+
+/** Each replica misses the creation of one key, so no replica's pages are complete. */
+export const sharedPagesThatDiffer: Script = async (stage) => {
+  const { space, driver, counts, random } = cast(stage);
+  const client = new IndexClient(driver, space, random);
+  stage.hold({ call: 'putHint' });
+  const holds = [];
+  for (const { id } of stage.world.servers) {
+    const keys = Array.from({ length: 50 }, (_, n) => `new${n}`);
+    const key = keys.find((one) => stage.replicasOf(space.keyspace, one).at(-1) === id)!;
+    Object.assign(space, { keys: [...space.keys, key] });
+    holds.push(stage.hold({ to: id, call: 'swap', key }));
+    await client.create(key, 'QUORUM', 'b');
+  }
+  await stage.settle();
+  for (const hold of holds) hold.lose();
+  const conditions = [{ member: 'team', values: ['a', 'b'], isNegated: false }];
+  const count = await runCount(driver, space, random, { conditions, pageSize: 100 });
+  if (count) counts.push(count);
+};

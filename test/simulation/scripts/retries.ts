@@ -1,5 +1,5 @@
 /** Orders of events in which a retry misses the first attempt. See docs/internals/unknown-outcomes.md. */
-import { activities, letTimePass } from '../workloads/retried-late.ts';
+import { activities, letTimePass, retryAfterDeletion } from '../workloads/retried-late.ts';
 import { Writer } from '../workloads/writer.ts';
 import { strand } from './resolving.ts';
 import type { Script } from './stage.ts';
@@ -28,4 +28,21 @@ export const attemptReturnsLate: Script = async (stage) => {
     reconnectA();
     await stage.world.sleep(5_000);
   }
+};
+
+/** A read repairs a key between a write and its retry. */
+export const repairBeforeRetry: Script = (stage) => {
+  const at = { keyspace: 'values', key: 'k' };
+  const writer = new Writer(stage.world);
+  stage.hold({ call: 'putHint' });
+  const missed = stage.hold({
+    to: stage.replicasOf(at.keyspace, at.key)[2],
+    call: 'swap',
+    key: at.key,
+  });
+  return retryAfterDeletion(writer, async () => {
+    await stage.settle();
+    missed.lose();
+    await writer.retry('read', (store) => store.get({ tenant: 't' }, at, { level: 'ALL' }));
+  });
 };
