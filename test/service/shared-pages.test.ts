@@ -39,7 +39,7 @@ test.each([
     const { bench, put, findEach } = await open(replicas);
     for (const board of boards) await put(`task${board}`, board);
     for (const replica of bench.replicas.slice(0, down)) replica.all('down');
-    // This also uses up the budget for asking more replicas than a read needs.
+    // The first read shows how large the rows are.
     await findEach(boards, { first: 50 }, { level });
     for (const { seen } of bench.replicas) seen.length = 0;
     const { pages } = await findEach(boards, { first: 50 }, { level });

@@ -32,6 +32,8 @@ async function open(conflicts) {
     return result.entry ?? result.entries?.[0] ?? (result.pages?.[0] ?? result).edges[0].entry;
   };
   await put(1, 'ALL');
+  // The scans of the index build have used up the budget for read repair.
+  await bench.clock.advance(15_000);
   const held = (replica) => bench.held(replica, keyspace, 'k');
   return { bench, keyspace, put, read, held, holders: bench.holders(keyspace, 'k') };
 }

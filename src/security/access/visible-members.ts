@@ -12,12 +12,12 @@ import {
   declaredValue,
 } from '../../data/models/declared-members.ts';
 import type { RecordShape } from '../../data/models/model.ts';
-import { memoize } from '../../base/runtime/memoize.ts';
-import { currentVersion, isInConflict, omittedValue } from '../../data/service/entry.ts';
+import { currentVersion, isInConflict } from '../../data/service/entry.ts';
 import { findIndex } from '../../data/service/indexes/index-lookup.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { policies } from '../../data/metadata/policies.ts';
 import type { Entry } from '../../data/service/store.ts';
+import { undeclaredBytes } from '../../data/service/records/shown-size.ts';
 
 /** Filters the entry's live versions. Its `cell` stays as stored, because contexts and revisions are computed from it. */
 export function withVisibleMembers(entry: Entry, model = entry.keyspace.model): Entry {
@@ -36,17 +36,10 @@ export function withVisibleMembers(entry: Entry, model = entry.keyspace.model): 
   return { ...entry, live, conflictSummary: { inConflict: isInConflict(entry), current } };
 }
 
-/** The last model under which a version had nothing to hide, so that a cached version is examined once. */
-const examined = memoize<Sibling, { model?: RecordShape }>(() => ({}));
-
 function visibleVersion(model: RecordShape, version: Sibling): Sibling {
-  const { value: stored } = version;
-  if (stored === null || stored === omittedValue || examined(version).model === model)
-    return version;
-  const value = declaredRecord(model, stored);
-  if (value !== stored) return { ...version, value };
-  examined(version).model = model;
-  return version;
+  const { value } = version;
+  const isWhole = value === null || undeclaredBytes(model, version) === undefined;
+  return isWhole ? version : { ...version, value: declaredRecord(model, value) };
 }
 
 /** Throws BAD_USER_INPUT if the index selects or orders by a hidden member, as one from outside the schema can. */

@@ -13,14 +13,19 @@ function withoutTrimMarks(link) {
   });
 }
 
-/** Gives every page of a call the digest of the first. */
-function withFirstDigest(link) {
-  return withOverrides(link, {
-    scanMany: async (...call) =>
-      (await link.scanMany(...call)).map((page, _, [{ sum }]) => ({ ...page, sum })),
-    pageDigests: async (...call) =>
-      (await link.pageDigests(...call)).map((_digest, _, [first]) => first),
-  });
+/** Takes one replica's response to a shared call for that of every other. */
+function withFirstResponse() {
+  const responses = new Map();
+  const link = (inner) => {
+    const scanMany = (requests, options) => {
+      const name = JSON.stringify([options.deadlineMs, requests.map(({ from, to }) => [from, to])]);
+      if (!responses.has(name)) responses.set(name, inner.scanMany(requests, options));
+      return responses.get(name);
+    };
+    const pageDigests = async (...call) => (await scanMany(...call)).map(({ sum }) => sum);
+    return withOverrides(inner, { scanMany, pageDigests });
+  };
+  return { link };
 }
 
 export const sharedReadControls: readonly Control[] = [
@@ -35,7 +40,7 @@ export const sharedReadControls: readonly Control[] = [
     name: 'a shared page hides a differing replica',
     scenario: 'indexes',
     script: sharedPagesThatDiffer,
-    violation: /^count of .* although /,
-    defects: () => ({ link: withFirstDigest }),
+    violation: /^filter of /,
+    defects: withFirstResponse,
   },
 ];

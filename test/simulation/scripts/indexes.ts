@@ -47,7 +47,9 @@ export const sharedPagesThatDiffer: Script = async (stage) => {
   const holds = [];
   for (const { id } of stage.world.servers) {
     const keys = Array.from({ length: 50 }, (_, n) => `new${n}`);
-    const key = keys.find((one) => stage.replicasOf(space.keyspace, one).at(-1) === id)!;
+    const key = keys.find(
+      (one) => stage.replicasOf(space.keyspace, one).indexOf(id) > 0 && !space.keys.includes(one),
+    )!;
     Object.assign(space, { keys: [...space.keys, key] });
     holds.push(stage.hold({ to: id, call: 'swap', key }));
     await client.create(key, 'QUORUM', 'b');
@@ -55,6 +57,6 @@ export const sharedPagesThatDiffer: Script = async (stage) => {
   await stage.settle();
   for (const hold of holds) hold.lose();
   const conditions = [{ member: 'team', values: ['a', 'b'], isNegated: false }];
-  const count = await runCount(driver, space, random, { conditions, pageSize: 100 });
+  const count = await runCount(driver, space, random, { conditions, pageSize: 100, lists: true });
   if (count) counts.push(count);
 };

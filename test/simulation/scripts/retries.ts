@@ -32,17 +32,7 @@ export const attemptReturnsLate: Script = async (stage) => {
 
 /** A read repairs a key between a write and its retry. */
 export const repairBeforeRetry: Script = (stage) => {
-  const at = { keyspace: 'values', key: 'k' };
-  const writer = new Writer(stage.world);
   stage.hold({ call: 'putHint' });
-  const missed = stage.hold({
-    to: stage.replicasOf(at.keyspace, at.key)[2],
-    call: 'swap',
-    key: at.key,
-  });
-  return retryAfterDeletion(writer, async () => {
-    await stage.settle();
-    missed.lose();
-    await writer.retry('read', (store) => store.get({ tenant: 't' }, at, { level: 'ALL' }));
-  });
+  stage.hold({ from: 'g1', to: stage.replicasOf('values', 'k')[2], call: 'swap', key: 'k' });
+  return retryAfterDeletion(stage.world);
 };

@@ -78,18 +78,15 @@ async function erase(writer: Writer, round: number): Promise<void> {
   expectations.add(world, () => isBack() && `the deleted value ${round} is back`);
 }
 
-/** Repeats a put after its value was deleted. `between` runs when the first attempt has been acknowledged. */
-export async function retryAfterDeletion(
-  writer: Writer,
-  between: () => Promise<unknown>,
-): Promise<void> {
-  const { world } = writer;
+/** Repeats a put on another gateway, after that one has read and deleted its value. */
+export async function retryAfterDeletion(world: World): Promise<void> {
+  const [first, second] = world.gateways.map(({ assembled }) => assembled.store);
   const at = { keyspace: 'values', key: 'k' };
   const put = { ...at, value: '1', idempotencyKey: 'put' };
-  await writer.retry('put', (store) => store.put(caller, put, {}));
-  await between();
-  await writer.retry('delete', (store) => store.delete(caller, at, {}));
-  await writer.retry('put', (store) => store.put(caller, put, {}));
-  const isBack = () => finalValues(world, at.keyspace, at.key).includes(1);
-  expectations.add(world, () => isBack() && 'the deleted value 1 is back');
+  await first.put(caller, put, {});
+  await second.get(caller, at, { level: 'ALL' });
+  await second.delete(caller, at, {});
+  await second.put(caller, put, {});
+  const isBack = finalValues(world, at.keyspace, at.key).includes(1);
+  expectations.add(world, () => isBack && 'the deleted value 1 is back');
 }

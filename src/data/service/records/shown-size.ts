@@ -10,23 +10,24 @@ import type { Entry, ResponseSizeMeter } from '../store.ts';
 type Stored = Pick<Entry, 'keyspace' | 'cell'>;
 
 /** The result for the last model, so that a cached version is examined once. */
-const examined = memoize<Sibling, { model?: RecordShape; bytes: number }>(() => ({ bytes: 0 }));
+const examined = memoize<Sibling, { model?: RecordShape; bytes?: number | undefined }>(() => ({}));
 
-/** Returns the size of a version's members that the model does not declare. */
-function undeclaredBytes(model: RecordShape, version: Sibling): number {
+/** Returns the size of a version's members that the model does not declare, or undefined if it has none. */
+export function undeclaredBytes(model: RecordShape, version: Sibling): number | undefined {
   const { value } = version;
-  if (value === null || value === omittedValue) return 0;
+  if (value === null || value === omittedValue) return undefined;
   const known = examined(version);
   if (known.model === model) return known.bytes;
   const declared = declaredRecord(model, value);
-  const bytes = declared === value ? 0 : Buffer.byteLength(value) - Buffer.byteLength(declared);
+  const bytes =
+    declared === value ? undefined : Buffer.byteLength(value) - Buffer.byteLength(declared);
   return Object.assign(known, { model, bytes }).bytes;
 }
 
 /** Returns the part of `valueBytes` that a user does not see. */
 export function hiddenBytesOf({ keyspace: { model }, cell }: Stored): number {
   let bytes = 0;
-  if (model) for (const version of cell.siblings) bytes += undeclaredBytes(model, version);
+  if (model) for (const version of cell.siblings) bytes += undeclaredBytes(model, version) ?? 0;
   return bytes;
 }
 

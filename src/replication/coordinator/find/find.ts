@@ -165,8 +165,12 @@ class IndexMerge {
     this.#options = options;
     this.#order = new PageOrder(options.reverse);
     this.#fill = new PageFill({ limit: options.limit, bytes: deps.pageBytes });
-    const shared = options.calls && { sinceMs: options.calls.startMs, pages: 1 };
-    this.#fetcher = new RangeFetcher(deps, quorum, { ...options, order: this.#order, shared });
+    const sharedSinceMs = options.calls?.startMs;
+    this.#fetcher = new RangeFetcher(deps, quorum, {
+      ...options,
+      order: this.#order,
+      sharedSinceMs,
+    });
     this.#candidates = new CandidateReader(deps, quorum, {
       plan: options.plan,
       resolve: options.resolve,

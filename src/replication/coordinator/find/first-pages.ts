@@ -53,8 +53,8 @@ export async function readFirstPages(
   const scannerOf = (replica: Replica) => asOnePage(replica, queries, received);
   const quorum = new RangeQuorum({ ...placed, index: selection.index.id, scannerOf }, plan);
   const order = new PageOrder(reverse);
-  const shared = { sinceMs: sharedSinceMs, pages: queries.length };
-  const fetcher = new RangeFetcher(deps, quorum, { plan, limit, reverse, trims, order, shared });
+  const options = { plan, limit, reverse, trims, order, sharedSinceMs };
+  const fetcher = new RangeFetcher(deps, quorum, options);
   const { sources } = fetcher;
   const start = { decidedUpTo: undefined, passed: 0, found: 0, bytes: deps.pageBytes };
   checkRangeCapacity(quorum);

@@ -28,8 +28,8 @@ export interface ScanPosition extends ScanProgress {
 
 interface FetcherOptions extends RangeOptions {
   readonly order: PageOrder;
-  /** Set if several queries share their calls: when they started, and for how many pages each fetch stands. */
-  readonly shared?: { readonly sinceMs: number; readonly pages: number } | undefined;
+  /** Set if several queries share their calls: when they started. They ask no replica just to compare it. */
+  readonly sharedSinceMs?: number | undefined;
 }
 
 /**
@@ -76,8 +76,8 @@ export class RangeFetcher {
     const scanOptions = { reverse: args.reverse, shared: new SharedPages(), trims: args.trims };
     const targets = sortByHealth(placed.targets, 'read');
     this.sources = targets.map((target) => new RangeSource(target, placed, scanOptions));
-    const hasManyRows = args.shared !== undefined || this.#limit >= minDigestPageSize;
-    const usesDigests = placed.groups.length === 1 && required > 1 && hasManyRows;
+    const isAlone = args.sharedSinceMs === undefined;
+    const usesDigests = areDigestsUseful(quorum, args);
     this.#needsOneReplica = required === 1 && conditions.every(({ need }) => need === 1);
     const spansRegions = targets.some(({ isRemote }) => isRemote);
     const isShared = placed.groups.length > 1;
@@ -88,9 +88,7 @@ export class RangeFetcher {
     this.#rotation = usesDigests ? this.#rotate('sum', args) : [];
     this.#preferred = takesTurns ? this.#rotate('read', args) : this.sources;
     if (usesDigests || (takesTurns && !this.#needsOneReplica))
-      this.#queriesAll = deps.repair.comparisonBudget.tryTake(
-        this.#limit * (args.shared?.pages ?? 1),
-      );
+      this.#queriesAll = isAlone && deps.repair.comparisonBudget.tryTake(this.#limit);
     else if (spansRegions && !this.#needsOneReplica) this.#queriesAll = false;
     this.#isSelective = spansRegions || takesTurns;
   }
@@ -232,15 +230,20 @@ export class RangeFetcher {
   }
 
   /** Rotates among equally healthy replicas, because a full page costs several times as much as a digest. */
-  #rotate(rankedBy: 'sum' | 'read', { shared }: FetcherOptions): readonly RangeSource[] {
+  #rotate(rankedBy: 'sum' | 'read', { sharedSinceMs }: FetcherOptions): readonly RangeSource[] {
     const { targets } = this.#quorum.placed;
     const nowMs = this.#deps.clock.monotonicMs();
-    const from = Math.floor((shared?.sinceMs ?? nowMs) / rotationMs) % targets.length;
+    const from = Math.floor((sharedSinceMs ?? nowMs) / rotationMs) % targets.length;
     const rotated = withBusiestLast([...targets.slice(from), ...targets.slice(0, from)], nowMs);
     const sourceOf = (target: Target) => this.sources.filter((source) => source.target === target);
     // With digests, rank by their latency. A slow replica still sends them, so its recovery is noticed.
     return sortByHealth(sortByHealth(rotated, 'read'), rankedBy).flatMap(sourceOf);
   }
+}
+
+function areDigestsUseful({ placed, required }: RangeQuorum, args: FetcherOptions): boolean {
+  const hasManyRows = args.sharedSinceMs !== undefined || args.limit + 1 >= minDigestPageSize;
+  return placed.groups.length === 1 && required > 1 && hasManyRows;
 }
 
 function canFetch({ state }: RangeSource): boolean {

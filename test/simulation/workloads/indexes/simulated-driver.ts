@@ -64,7 +64,9 @@ export class SimulatedDriver implements Driver {
       };
       const result = await (query.index === byRange
         ? store.range(caller, { keyspace, ...page }, options, scope)
-        : store.find(caller, args, options, scope));
+        : (page.first ?? page.last) !== 4
+          ? store.find(caller, args, options, scope)
+          : findBesideOther(store, args, options, scope));
       const { edges, session, receipt } = result;
       const [hasMore, cursor] =
         'last' in page
@@ -165,3 +167,15 @@ const valuesOf = ({ keyspace, live }: Entry): readonly Document[] =>
 const sessionOf = async (result: Promise<{ session: string }>) => ({
   session: (await result).session,
 });
+
+/** Reads the page together with another, as for one of the parents of a relation. */
+async function findBesideOther(store, { keyspace, index, ...query }, options, scope) {
+  const queries = [{ first: query.first, last: query.last }, query];
+  const { pages, session } = await store.findEach(
+    caller,
+    { keyspace, index, queries },
+    options,
+    scope,
+  );
+  return { ...pages[1], session };
+}
