@@ -3,7 +3,8 @@ import { actorOf } from '../../causality/dot.ts';
 import { ReplicaError } from '../../replica/replica.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
-import { retirementQuorum, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { retirementQuorum, targetsFor, type PlacedKey, type Plan, type Target } from '../plan.ts';
+import { scatter } from '../scatter.ts';
 import type { Change } from './change.ts';
 import { recoveredMint, type Minted } from './minted.ts';
 import type { MintDeadlines } from './mint-deadlines.ts';
@@ -17,6 +18,15 @@ interface MintAttempt {
 }
 
 const retryDelayMs = 50;
+/** A write that cannot be minted again waits this long for a frozen replica, or for half of its timeout. */
+const maxStallMs = 5_000;
+
+/** The replica has stopped responding while others have not. It may have minted the version. */
+export class FrozenReplicaError extends ReplicaError {
+  constructor() {
+    super('TIMEOUT', 'stopped responding during the write', true);
+  }
+}
 
 /**
  * Mints a version on one replica. Returns a `ReplicaError` on failure, with `maybeApplied` set if the outcome could not
@@ -58,12 +68,56 @@ export async function mintAt(
     return new ReplicaError('TIMEOUT', 'timed out merging the document', false);
   await clock.sleep(Math.max(0, deadlines.applyByMs - clock.monotonicMs()));
   const polled = pollMintOutcome(deps, key, { ...args, before });
-  const outcome = Promise.any([minting, polled]).catch(ignoreReplicaErrors);
-  return (
-    (await withDeadline(clock, outcome, plan.deadlineMs)) ??
-    lastError ??
-    new ReplicaError('TIMEOUT', 'timed out', true)
-  );
+  const uncertain = () => lastError ?? new ReplicaError('TIMEOUT', 'timed out', true);
+  const outcome = Promise.any([minting, polled])
+    .catch(ignoreReplicaErrors)
+    .then((result) => result ?? uncertain());
+  return (await waitUnlessFrozen(deps, key, args, outcome)) ?? uncertain();
+}
+
+/** Waits for the outcome of an overdue mint. Returns undefined at the request's deadline. */
+async function waitUnlessFrozen(
+  deps: Deps,
+  key: PlacedKey,
+  args: MintAttempt,
+  outcome: Promise<Minted | ReplicaError>,
+): Promise<Minted | ReplicaError | undefined> {
+  const { clock, mintMs } = deps;
+  const { startMs, deadlineMs } = args.plan;
+  const stallMs = args.change.retryable ? 0 : Math.min(maxStallMs, (deadlineMs - startMs) / 2);
+  for (;;) {
+    const checkAtMs = Math.max(clock.monotonicMs() + mintMs / 2, startMs + stallMs);
+    if (checkAtMs >= deadlineMs) return withDeadline(clock, outcome, deadlineMs);
+    const result =
+      (await withDeadline(clock, outcome, checkAtMs)) ??
+      (await Promise.race([outcome, detectFreeze(deps, key, args)]));
+    if (result) return result;
+  }
+}
+
+/**
+ * Returns an error if the replica completes no write while the others could satisfy the plan. Probing them rules out a
+ * stall of the gateway or of its network.
+ */
+async function detectFreeze(
+  { clock, mintMs }: Deps,
+  key: PlacedKey,
+  { target, plan }: MintAttempt,
+): Promise<FrozenReplicaError | undefined> {
+  const isSilent = ({ replica }: Target): boolean =>
+    replica.statsFor('write').silentForMs(clock.monotonicMs()) >= mintMs;
+  const others = targetsFor(plan, key.targets).filter((other) => !isSilent(other));
+  if (!isSilent(target) || others.length < plan.need) return undefined;
+  const { verdict } = await scatter(others, {
+    clock,
+    plan,
+    initialCalls: others.length,
+    call: ({ replica }) => replica.readDigests([key.ref], { deadlineMs: plan.deadlineMs }),
+  });
+  if (verdict !== 'met') return undefined;
+  // After a stall that all replicas shared, this one's response may be the last to arrive.
+  await clock.sleep(retryDelayMs);
+  return isSilent(target) ? new FrozenReplicaError() : undefined;
 }
 
 /**

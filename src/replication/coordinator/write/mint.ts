@@ -22,7 +22,7 @@ import {
 import { sortByHealth } from '../health-order.ts';
 import { probeHedge } from '../hedging.ts';
 import { withStaleCause } from '../topology-retry.ts';
-import { mintAt } from './mint-at.ts';
+import { FrozenReplicaError, mintAt } from './mint-at.ts';
 import type { Change } from './change.ts';
 import {
   FencedWriteError,
@@ -51,7 +51,8 @@ const recheckMs = 50;
  *
  * Another replica is tried only if the previous one certainly did not and will not apply the write. Two dots would be
  * two versions, and a client that replaced one would see the other reappear. To avoid that uncertainty, a replica that
- * has not responded recently is first probed with a read; see also `mintAt`.
+ * has not responded recently is first probed with a read; see also `mintAt`. Only a write with an idempotency key may
+ * leave a frozen replica without that certainty, because its record makes two dots count as one.
  *
  * An attempt that timed out without effect is retried until the deadline, so a distant or busy replica slows a write
  * down rather than failing it.
@@ -63,22 +64,29 @@ export async function mintOnAnyReplica(
   key: PlacedKey,
   { plan, change }: MintRequest,
 ): Promise<{ minted: Minted; attempts: Attempt<unknown>[] }> {
-  const { clock } = deps;
+  const { clock, metrics } = deps;
   const tried = new Map<Target, Attempt<unknown>>();
-  const createError = (uncertain: boolean): StoreError =>
+  let uncertain = false;
+  const createError = (): StoreError =>
     mintError(key, { plan, change, attempts: [...tried.values()], uncertain });
   for (let shouldRetry = true; shouldRetry;) {
     shouldRetry = false;
     for (const target of await responsiveFirst(deps, key, plan)) {
       const startedMs = clock.monotonicMs();
-      if (startedMs >= plan.deadlineMs) throw createError(false);
+      if (startedMs >= plan.deadlineMs) throw createError();
       const attempt: Attempt<unknown> = { ...createAttempt(target), status: 'PENDING', startedMs };
       tried.set(target, attempt);
-      const result = await mintWithRetries(deps, key, { target, plan, change });
+      const result = await mintWithRetries(deps, key, { target, plan, change }).catch((error: unknown) => {
+        // This replica's refusal says nothing about the attempt on a frozen one.
+        throw uncertain ? createError() : toClientError(error, key, change);
+      });
       attempt.elapsedMs = clock.monotonicMs() - startedMs;
       if (result instanceof ReplicaError) {
         Object.assign(attempt, { status: result.fault, error: result });
-        if (result.maybeApplied) throw createError(true);
+        uncertain ||= result.maybeApplied;
+        const isFrozen = result instanceof FrozenReplicaError;
+        if (isFrozen) metrics.writePaths.inc({ path: change.retryable ? 'failover' : 'abandoned' });
+        if (result.maybeApplied && !(isFrozen && change.retryable)) throw createError();
         shouldRetry ||= isLate(result);
         continue;
       }
@@ -87,7 +95,7 @@ export async function mintOnAnyReplica(
     }
     if (shouldRetry) await waitForReplicas(deps, key, plan);
   }
-  throw createError(false);
+  throw createError();
 }
 
 /**
@@ -113,17 +121,17 @@ async function mintWithRetries(
   args: MintRequest & { target: Target },
 ): Promise<Minted | ReplicaError> {
   const { clock } = deps;
-  const { target, plan, change } = args;
+  const { target, plan } = args;
   for (let timeoutMs = replicaTimeoutMs(deps, target, plan); ;) {
     const startedMs = clock.monotonicMs();
-    const result = await mintAt(deps, key, { ...args, timeoutMs }).catch((error: unknown) => {
-      throw toClientError(error, key, change);
-    });
+    const result = await mintAt(deps, key, { ...args, timeoutMs });
     const leftMs = plan.deadlineMs - clock.monotonicMs();
     const isFinal = !(result instanceof ReplicaError) || result.maybeApplied || leftMs <= 0;
-    const wasNotExecuted =
-      result instanceof NeverSentError || result instanceof DeadlinePassedError;
-    if (isFinal || !wasNotExecuted || !target.replica.hasRespondedSince(startedMs)) return result;
+    // A response from the start of the wait may have been the last before a freeze.
+    const isBusy =
+      result instanceof DeadlinePassedError ||
+      (result instanceof NeverSentError && target.replica.hasRespondedWithin(timeoutMs / 2));
+    if (isFinal || !isBusy || !target.replica.hasRespondedSince(startedMs)) return result;
     timeoutMs = Math.max(2 * timeoutMs, leftMs / 2);
   }
 }

@@ -185,7 +185,7 @@ export class Minter {
       const { cell, applied, rejected } = composed;
       if (!verified && cell === current.cell && needsRead(group, rejected.length)) {
         // Never reject a write based on a cached cell. Another gateway may have resolved the conflict since.
-        current = await queue.replica.read(site.ref, { deadlineMs });
+        current = await queue.replica.read(site.ref, { deadlineMs: applyByMs });
         verified = true;
         continue;
       }

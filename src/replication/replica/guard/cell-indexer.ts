@@ -94,9 +94,10 @@ export class CellIndexer implements Writes {
     const catalog = this.catalogOf(keyspace);
     return send(catalog).catch(async (error: unknown) => {
       if (!(error instanceof StaleIndexesError)) throw error;
+      const { applyByMs = options.deadlineMs } = options;
       const isReloaded =
         this.catalogOf(keyspace) !== catalog ||
-        (await withDeadline(this.#clock, this.#reload(keyspace, options), options.deadlineMs));
+        (await withDeadline(this.#clock, this.#reload(keyspace, options), applyByMs));
       if (!isReloaded || this.#clock.monotonicMs() >= options.deadlineMs)
         throw new ReplicaError('TIMEOUT', "timed out loading the keyspace's indexes", false);
       return this.#write(keyspace, options, send);

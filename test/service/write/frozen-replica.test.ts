@@ -1,0 +1,100 @@
+import { describe, expect, test } from '@jest/globals';
+import { me, mintMs, threeHolders } from '../../support/bench.ts';
+
+const at = { keyspace: 'carts', key: 'k' };
+const timeoutMs = 30_000;
+const edit = (kind) => ({ kind: 'update', changes: [{ kind, path: '/n', value: '1' }] });
+const put = { kind: 'put', value: '{"n":1}' };
+
+async function open(conflicts = 'MERGE') {
+  const { bench, holders } = await threeHolders(at.key, { conflicts });
+  const send = (write, level = 'QUORUM') =>
+    bench.store.write({ caller: me, options: { level, timeoutMs } }, { ...at, ...write });
+  const timed = async (writing) => {
+    const startMs = bench.clock.monotonicMs();
+    const { code = 'OK' } = await bench.run(writing.catch((error) => error));
+    return { code, ms: bench.clock.monotonicMs() - startMs };
+  };
+  const thawAndRead = async () => {
+    for (const replica of holders) replica.thaw();
+    await bench.quiet();
+    const { entry } = await bench.run(bench.store.get(me, at, { level: 'ALL' }));
+    return entry.live.map(({ value }) => value);
+  };
+  await bench.clock.advance(100);
+  return { bench, holders, send, timed, thawAndRead };
+}
+
+/** The replica freezes at its first such call: before it with `frozen`, and after running it with `lost-reply`. */
+function freezeAt(replica, name, fate) {
+  replica.fate = (call) => {
+    if (call !== name) return undefined;
+    replica.all('frozen');
+    return fate;
+  };
+}
+
+describe.each([
+  ['read', 'frozen'],
+  ['swap', 'frozen'],
+  ['swap', 'lost-reply'],
+])('when the first replica freezes at a %s (%s)', (call, fate) => {
+  describe.each([
+    ['a put', 'SIBLINGS', put],
+    ['a put of a document', 'MERGE', put],
+    ['a set', 'MERGE', edit('set')],
+    ['an increment', 'MERGE', edit('increment')],
+  ])('%s', (_, conflicts, write) => {
+    test.each([1, 2])('with an idempotency key counts once (%i writes)', async (writes) => {
+      const { holders, send, timed, thawAndRead } = await open(conflicts);
+      freezeAt(holders[0], call, fate);
+      const { code, ms } = await timed(send({ ...write, idempotencyKey: 'once' }));
+      expect(code).toBe('OK');
+      expect(ms).toBeLessThan(2 * mintMs);
+      if (writes === 2) await timed(send({ kind: 'put', value: '{"n":2}', overwrite: true }));
+      expect(await thawAndRead()).toEqual([`{"n":${writes}}`]);
+    });
+
+    test('without one ends early, and is never minted twice', async () => {
+      const { holders, send, timed, thawAndRead } = await open(conflicts);
+      freezeAt(holders[0], call, fate);
+      const { code, ms } = await timed(send(write));
+      expect(code).toBe(call === 'read' ? 'OK' : 'WRITE_UNCERTAIN');
+      expect(ms).toBeLessThanOrEqual(call === 'read' ? mintMs : 5_100);
+      const isLost = call === 'swap' && fate === 'frozen';
+      expect(await thawAndRead()).toEqual(isLost ? [] : ['{"n":1}']);
+    });
+  });
+});
+
+test('a write that fails after it left a frozen replica has an unknown outcome', async () => {
+  const { holders, send, timed, thawAndRead } = await open();
+  freezeAt(holders[0], 'swap', 'lost-reply');
+  for (const other of holders.slice(1)) other.only('swap', 'refuse');
+  expect((await timed(send({ ...put, idempotencyKey: 'once' }))).code).toBe('WRITE_UNCERTAIN');
+  expect(await thawAndRead()).toEqual([put.value]);
+});
+
+test.each([
+  ['a short stall', 'QUORUM', 1, 2_000],
+  ['a replica that its level needs', 'ALL', 1, 8_000],
+  ['a stall of all replicas', 'QUORUM', 3, 8_000],
+])('a write without an idempotency key waits for %s', async (_, level, count, stallMs) => {
+  const { bench, holders, send, timed } = await open();
+  await timed(send(put));
+  const endMs = bench.clock.monotonicMs() + stallMs;
+  for (const replica of holders.slice(0, count))
+    replica.fate = () => ({ afterMs: Math.max(0, endMs - bench.clock.monotonicMs()) });
+  expect((await timed(send(edit('increment'), level))).code).toBe('OK');
+});
+
+test('a write leaves a replica that freezes while its indexes are loaded', async () => {
+  const { bench, holders, timed } = await open();
+  await bench.run(bench.store.createIndex(me, 'carts', { name: 'n', fields: ['/n'] }));
+  await bench.run(bench.gateway.indexBuilder.build(await bench.store.keyspace(me, 'carts')));
+  const { store } = bench.addGateway();
+  freezeAt(holders[0], 'readIndexes', 'frozen');
+  const { code, ms } = await timed(store.put(me, { ...at, ...put }, { timeoutMs }));
+  expect(code).toBe('OK');
+  expect(ms).toBeLessThan(2 * mintMs);
+});
