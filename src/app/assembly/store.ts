@@ -312,7 +312,7 @@ function createCoordinatorDeps(
     tracing,
     repair: new ReadRepair({ clock, log, metrics, comparedPerSecond: repair?.comparedPerSecond }),
     hints,
-    minter: new Minter({ clock, hybridClock, deletions }),
+    minter: new Minter({ clock, hybridClock, deletions, metrics }),
     deletions,
     consensus: tracedConsensus(consensus, tracing),
     duty: new ScanDuty(clock),

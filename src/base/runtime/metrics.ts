@@ -45,7 +45,9 @@ export function createMetrics() {
       'kind',
       'verdict',
     ]),
-    writePaths: counter('quorate_write_paths_total', 'Shortcuts and detours that writes took', ['path']),
+    writePaths: counter('quorate_write_paths_total', 'Shortcuts and detours that writes took', [
+      'path',
+    ]),
     replicaSeconds: histogram('quorate_replica_call_seconds', 'Latency of replica calls', {
       names: ['replica', 'call'],
       buckets: secondsBuckets,

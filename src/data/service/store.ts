@@ -254,6 +254,8 @@ export interface WriteGuard {
   /** Returns the verdict on changing or deleting any version that has the same `fields` as `before`. */
   decideFixed(before: Entry, fields: readonly string[]): RuleVerdict;
   denial(): StoreError;
+  /** Returns whether a predicate has failed for lack of an input that `refresh` loads. */
+  lacksInputs?(): boolean;
   /** Loads the inputs that the predicates lacked. Returns false if another attempt would be rejected too. */
   refresh(): Promise<boolean>;
 }

@@ -23,6 +23,8 @@ export interface ConsensusRequest<Result> {
   readonly above?: number | undefined;
   /** Returns true for a result that a write will follow. If the round needed no accept, that write skips its prepare. */
   readonly precedesWrite?: (result: Result) => boolean;
+  /** The same object for all rounds of one write. If a key accepts ordinary writes, only these can share a prepare. */
+  readonly owner?: object;
 }
 
 /** Runs linearizable operations on single keys. See `ConsensusCoordinator`. */

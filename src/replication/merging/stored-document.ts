@@ -22,12 +22,9 @@ export function seenBy({ dot, earlier = [], past = emptyVector }: Sibling): Vers
 
 /** Decodes a version into a document that has seen the version and its writer's context. */
 export function* decodeDocument(version: Sibling): Steps<MergingDocument> {
-  const { dot, earlier = [], past = emptyVector, value, parts: stored } = version;
+  const { value, parts: stored } = version;
   const seen = seenBy(version);
-  // A renewed version's parts keep its first dot. Parts written by consensus use `CONSENSUS_ACTOR`.
-  const round = dot.actor === PI ? past.get(CONSENSUS_ACTOR) : undefined;
-  const ownDot =
-    round === undefined ? (earlier[0] ?? dot) : { actor: CONSENSUS_ACTOR, counter: round };
+  const ownDot = ownDotOf(version);
   const parts: Part[] = yield* mapInSteps(stored?.more ?? [], (part) =>
     fromStoredPart(part as StoredPart, stored),
   );
@@ -40,8 +37,14 @@ export function* decodeDocument(version: Sibling): Steps<MergingDocument> {
   return { parts, seen };
 }
 
+/** A renewed version's parts keep its first dot. Parts written by consensus use `CONSENSUS_ACTOR`. */
+export function ownDotOf({ dot, earlier, past }: Sibling): Dot {
+  const round = dot.actor === PI ? past?.get(CONSENSUS_ACTOR) : undefined;
+  return round === undefined ? (earlier?.[0] ?? dot) : { actor: CONSENSUS_ACTOR, counter: round };
+}
+
 /** Yields the dot of each node of the value in order, or undefined for a node described in `more`. */
-function* writesOf(stored: StoredParts | undefined): Generator<Dot | undefined, undefined> {
+export function* writesOf(stored: StoredParts | undefined): Generator<Dot | undefined, undefined> {
   for (const [write, count] of stored?.runs ?? []) {
     const dot = dotAt(stored, write);
     for (let remaining = count; remaining > 0; remaining -= 1) yield dot;

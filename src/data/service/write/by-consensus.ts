@@ -93,12 +93,15 @@ async function runRounds(
   const { intents } = deps.unique;
   // An earlier attempt may be accepted by a minority. Only a round that a majority accepts rules it out.
   let alwaysAccepts = false;
+  const owner = {};
   for (;;) {
     const request = {
       plan,
       operation: operationOf(deps, write),
       writeId: change.writeId,
-      precedesWrite: ({ kind }: Outcome) => kind === 'claims',
+      owner,
+      precedesWrite: ({ kind }: Outcome) =>
+        kind === 'claims' || (kind === 'refuse' && write.guard?.lacksInputs?.() === true),
     };
     const round = await intents.coordinator.consensus.run(
       key,

@@ -1,4 +1,5 @@
 import {
+  ballotOf,
   certainPart,
   emptyCell,
   join,
@@ -247,7 +248,8 @@ async function store(
 ): Promise<AppliedWrite> {
   const { key, keyspace, retryable } = write;
   const replaced = write.replacesCurrent ? current : undefined;
-  let { change } = write;
+  const guess = found ?? unlessConsensus(current);
+  let change = guess ? { ...write.change, guess } : write.change;
   if (retryable && key.regions) change = { ...change, isRegional: true };
   if (change.merging) {
     const known = withoutUnchosen(current, majorityCell);
@@ -260,6 +262,11 @@ async function store(
     change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));
   if (via === 'quorum') return mintAndForward(deps, key, { plan, change });
   return storeLww(deps, { ...write, change }, plan, found);
+}
+
+/** A reader's view of a consensus version can differ from the stored one without changing the digest. */
+function unlessConsensus(cell: Cell | undefined): Cell | undefined {
+  return cell && ballotOf(cell) === 0 ? cell : undefined;
 }
 
 async function storeLww(
@@ -297,6 +304,12 @@ async function lookUp(
 async function lookUpOnMajority(deps: Deps, write: PreparedWrite): Promise<Found> {
   const { key, retryable } = write;
   const plan = globalMajority(key, write.plan);
+  // A retry has the same context as its first attempt, so the context alone does not show that the key is new.
+  const wasAbsent = write.hasContext && write.change.seen.context.size === 0;
+  if (wasAbsent && !key.regions && (await write.absentKeys?.has(key, plan))) {
+    deps.metrics.writePaths.inc({ path: 'shared_lookup' });
+    return { cell: emptyCell };
+  }
   const found = await read(deps, key, plan);
   const recordIn = (cell: Cell) => retryable && firstOutcome(cell, retryable, deps.clock.nowMs());
   const record = recordIn(found.cell);

@@ -1,3 +1,4 @@
+import { AbsentKeys } from '../../../replication/coordinator/write/absent-keys.ts';
 import type { AttemptConfirmer } from '../../../replication/coordinator/write/attempt-confirmer.ts';
 import { StoreError } from '../../../base/errors.ts';
 import { mapInSlices } from '../../../base/runtime/time-slices.ts';
@@ -61,6 +62,7 @@ export async function writeMany(
   const keys = items.map(({ key }) => key);
   const scope = await requests.start(call, keyspace, { path: 'write', keys, startsSession });
   let { session } = scope;
+  const absentKeys = new AbsentKeys(deps.coordinator);
   const run = async (item: PutManyArguments['items'][number]): Promise<BatchItemResult> => {
     const { key, value } = item;
     const write: Write =
@@ -68,7 +70,7 @@ export async function writeMany(
         ? { ...item, keyspace, kind: 'delete' }
         : { ...item, keyspace, kind: 'put', value };
     try {
-      const { result, addTo } = await apply(deps, scope, write);
+      const { result, addTo } = await apply(deps, scope, write, absentKeys);
       session = addTo(session);
       return { key, result: requests.finish(scope, session, result) };
     } catch (error) {
@@ -95,6 +97,7 @@ async function apply(
   deps: KeyWriteDeps,
   requested: RequestScope,
   write: Write,
+  absentKeys?: AbsentKeys,
 ): Promise<{ result: Omit<StoreWriteResult, 'session'>; addTo: (session: Session) => Session }> {
   const { keyspace, caller } = requested;
   const prepared = prepareWrite(deps, requested, {
@@ -102,6 +105,7 @@ async function apply(
     value: write.kind === 'put' ? checkValue(keyspace, write.value) : null,
     edits: write.kind === 'update' ? checkEdits(keyspace, write) : undefined,
     fingerprintExtras: [],
+    absentKeys,
   });
   const writing = writeVersion(deps.coordinator, prepared);
   const written = await deps.cache.invalidateAfter(writing, caller, [write]);

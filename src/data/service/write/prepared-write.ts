@@ -3,6 +3,7 @@ import { merge } from '../../../replication/causality/version-vector.ts';
 import { newWriteId } from '../../../replication/causality/write-id.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { HeldStates } from '../../../replication/coordinator/find/agreement.ts';
+import type { AbsentKeys } from '../../../replication/coordinator/write/absent-keys.ts';
 import type { Change, MergingChange } from '../../../replication/coordinator/write/change.ts';
 import type { PlacedKey, Plan } from '../../../replication/coordinator/plan.ts';
 import type { Receipt } from '../../../replication/coordinator/receipt.ts';
@@ -84,6 +85,8 @@ export interface PreparedWrite {
   readonly isUndecided?: true;
   /** True if the write must reflect a version that its session has seen, and that a majority may lack. */
   readonly followsSession: boolean;
+  /** Shared by the items of a batch. */
+  readonly absentKeys?: AbsentKeys | undefined;
   /** Reads the key at the write's level, with its session's guarantees. */
   readonly readCurrent: () => Promise<Cell>;
 }
@@ -120,7 +123,7 @@ export interface PrepareWriteDeps {
   readonly reader: Reader;
 }
 
-interface WriteRequest {
+interface WriteRequest extends Pick<PreparedWrite, 'absentKeys'> {
   readonly args: KeyRef & WriteOptions;
   /** The exact JSON text, or null for a deletion. */
   readonly value: string | null;
@@ -152,7 +155,7 @@ export function prepareWrite(
   const seen = verifyContext(signer, { keyspace, key }, args.context);
   const placed = cluster.placeClientKey(keyspace, key);
   const { checkLists, ...checkedFor } = listCheckOf(scope, placed);
-  const merging = mergingChangeOf(keyspace, { args, seen, edits, checkLists });
+  const merging = mergingChangeOf(coordinator, keyspace, { args, seen, edits, checkLists });
   const plainCheck = merging ? undefined : checkLists;
   checkIfComplete(plainCheck, args, { value, protection });
   const isDeletion = value === null && !edits;
@@ -191,6 +194,7 @@ export function prepareWrite(
     record: prepareRecord(keyspace, args, edits),
     protection,
     checkLists: plainCheck,
+    absentKeys: request.absentKeys,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
@@ -278,6 +282,7 @@ function retryIdentity(
 }
 
 function mergingChangeOf(
+  { metrics }: Deps,
   keyspace: Keyspace,
   {
     args,
@@ -301,6 +306,7 @@ function mergingChangeOf(
   return {
     ...(shape && { schema: recordSchema({ ref, shape, action, edits }) }),
     checkLists,
+    onPlain: () => metrics.writePaths.inc({ path: 'plain_document' }),
     edits: edits ?? 'PUT',
     isOnlyCreation: createsGenerated(args.record) && args.idempotencyKey !== undefined,
     // Any other ID was created by consensus, so a majority knows of its record.

@@ -17,6 +17,7 @@ export interface PendingOperation extends ProposedOperation {
   /** The meter of the operation's request. The first operation of a round pays for it. */
   readonly meter: ReadMeter | undefined;
   readonly precedesWrite: (result: unknown) => boolean;
+  readonly owner: object | undefined;
   readonly resolve: (result: ConsensusResult<unknown>) => void;
   readonly reject: (error: StoreError) => void;
   settled: boolean;

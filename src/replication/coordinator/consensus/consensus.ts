@@ -110,6 +110,7 @@ export class ConsensusCoordinator implements Consensus {
         alwaysAccepts: request.alwaysAccepts === true,
         above: request.above ?? 0,
         meter,
+        owner: request.owner,
         precedesWrite: (result) =>
           !(result instanceof StoreError) && request.precedesWrite?.(result as Result) === true,
         resolve: (outcome) => {

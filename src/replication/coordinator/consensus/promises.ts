@@ -16,6 +16,8 @@ export interface PrepareReply extends PrepareResult {
 export interface Promises extends PromiseOrigin {
   /** The cells of the replicas that promised, by replica ID. */
   readonly cells: ReadonlyMap<string, PrepareResult['stored']>;
+  /** If set, only this write may use the promises. See `ConsensusRequest.owner`. */
+  readonly owner?: object;
 }
 
 /** Runs the Paxos prepare phase on all replicas of a key. `promises` is undefined unless a majority promised. */

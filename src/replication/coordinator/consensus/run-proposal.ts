@@ -116,13 +116,24 @@ async function runRound(deps: RunDeps, run: Run): Promise<boolean> {
     return sendAccept(deps, run, { step, usesCachedPromise: false, stateOfReplica });
   }
   resolveAll(clock, run.key, { ...step.planned, attempts: round.attempts });
-  if (keepsPromises(key, proposal.group)) deps.earlyPromises.store(key, Promise.resolve(promises));
+  keepPromises(deps, run, promises);
   return true;
 }
 
-/** Reports whether a write follows that can use the promises of a round that wrote nothing. */
-function keepsPromises(key: PlacedKey, group: readonly PendingOperation[]): boolean {
-  return group.some(({ willWrite }) => willWrite) && key.isConsensusOnly && !key.lead;
+/**
+ * Keeps the promises of a round that wrote nothing, if a write follows. Ordinary writes ignore promises, so on a key
+ * that accepts them, a later request could miss one that was acknowledged before it began.
+ */
+function keepPromises(
+  { earlyPromises }: RunDeps,
+  { key, proposal }: Run,
+  promises: Promises,
+): void {
+  const writer = proposal.group.find(({ willWrite }) => willWrite);
+  if (!writer || key.lead) return;
+  const { owner } = writer;
+  if (key.isConsensusOnly) earlyPromises.store(key, Promise.resolve(promises));
+  else if (owner) earlyPromises.store(key, Promise.resolve({ ...promises, owner }));
 }
 
 /**
@@ -139,11 +150,13 @@ async function runWithEarlyPromises(
   const { key, proposal } = run;
   if (!proposal.dropSettled()) return true;
   if (!promises || promises.ballot <= proposal.above) return false;
+  if (promises.owner && proposal.group.some(({ owner }) => owner !== promises.owner)) return false;
   const { keepEarlyBallot } = deps.rules;
   const ballot = keepEarlyBallot ? promises.ballot : await deps.ballots.next(key.ref, 0);
   const deciding = decideInSlice(deps, run, () => proposal.onPromised(ballot, cellsOf(promises)));
   const { step } = (deciding instanceof Promise ? await deciding : deciding) ?? {};
   if (step?.kind !== 'accept') return false;
+  if (promises.owner) deps.metrics.writePaths.inc({ path: 'kept_prepare' });
   const stateOfReplica = acceptorsOf(promises);
   return sendAccept(deps, run, { step, usesCachedPromise: keepEarlyBallot, stateOfReplica });
 }

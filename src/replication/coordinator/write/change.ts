@@ -51,6 +51,8 @@ export interface MergingChange {
   readonly schema?: DocumentSchema;
   /** Like `DocumentSchema.checkResult`, for a limit of the writer's role. */
   readonly checkLists?: DocumentSchema['checkResult'] | undefined;
+  /** Called when a version is built without the document's parts. */
+  readonly onPlain?: () => void;
   readonly maxValueBytes: number;
   /** The number of replicas, each of which can have a version for one merge. */
   readonly copies?: number;
@@ -80,6 +82,8 @@ export interface Change {
   readonly transaction?: string;
   /** If set, the change only gives the version with this dot a new one. See `renew`. */
   readonly renews?: Sibling['dot'];
+  /** The state that the minting replica probably holds. A wrong guess costs a round trip. */
+  readonly guess?: Cell | undefined;
   /** Set in MERGE keyspaces, where the value is computed when the dot is minted. */
   readonly merging?: MergingChange;
   /** Returns an error if the change must not build on this state of the key. */

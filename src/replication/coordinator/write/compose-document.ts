@@ -35,12 +35,18 @@ import {
 } from '../../merging/merged-cell.ts';
 import { checkMergeable } from '../../merging/merge-limits.ts';
 import { checkPathChars } from '../../merging/path-checks.ts';
+import {
+  createPlain,
+  editPlain,
+  encodePlain,
+  type PlainDocument,
+} from '../../merging/plain-document.ts';
 import { applyPut } from '../../merging/put.ts';
 import { nextRemovals } from '../../merging/removals.ts';
 import { encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';
 import { mapInSteps } from '../../../base/runtime/steps.ts';
-import type { Steps } from '../../../base/runtime/time-slices.ts';
+import { finish, type Steps } from '../../../base/runtime/time-slices.ts';
 
 /** The minting replica lacks writes that the writer has seen, or holds state that only a quorum can confirm. */
 export class QuorumReadRequiredError extends Error {}
@@ -173,16 +179,70 @@ function mustVerifyExpiry(cell: Cell, { merging }: DocumentChange, nowMs: number
   return expiresAtMs <= nowMs;
 }
 
+interface VersionMint {
+  readonly dot: Dot;
+  readonly timesDot?: Dot | undefined;
+  readonly nowUs: number;
+  readonly nowMs: number;
+}
+
 /** Builds the next version of a document, for an ordinary or a consensus write. Throws BAD_USER_INPUT. */
 export function* documentVersion(
   cell: Cell,
   change: DocumentChange,
-  mint: {
-    readonly dot: Dot;
-    readonly timesDot?: Dot | undefined;
-    readonly nowUs: number;
-    readonly nowMs: number;
-  },
+  mint: VersionMint,
+): Steps<Sibling> {
+  return plainVersion(cell, change, mint) ?? (yield* versionFromParts(cell, change, mint));
+}
+
+/** Returns the same as `versionFromParts` for the usual creations and updates, and undefined for other writes. */
+export function plainVersion(
+  cell: Cell,
+  change: DocumentChange,
+  mint: VersionMint,
+): Sibling | undefined {
+  const { merging } = change;
+  const versions = versionsOf(cell);
+  const [current, concurrent] = versions;
+  if (concurrent || mint.timesDot) return undefined;
+  const lifetime = current && lifetimeOf(versions, cell.outcomes);
+  if (lifetime && isDeletedOrExpired(versions, lifetime, mint.nowMs)) return undefined;
+  const by = editContextOf(cell, change, mint.dot);
+  const plain = applyPlain(current, change, by.dot);
+  if (!plain) return undefined;
+  const previous = current?.value ?? null;
+  merging.schema?.checkBefore(previous, isRetry(by));
+  const generation = generationAfter(versions, merging, current ? undefined : mint.dot);
+  const next = encodePlain(plain, mint.dot, generation);
+  checkMergeable(next, versions, merging);
+  finish(checkDocument(merging, { parts: [], previous, value: next.value }));
+  merging.onPlain?.();
+  return {
+    ...versionOf({ ...change, expiresAtMs: undefined }, mint),
+    ...next,
+    ...expiryAfter(change, lifetime),
+  };
+}
+
+function applyPlain(
+  current: Sibling | undefined,
+  { value, merging: { edits, basis } }: DocumentChange,
+  dot: Dot,
+): PlainDocument | undefined {
+  if (edits === 'PUT')
+    return current || value === null || basis?.prints.length ? undefined : createPlain(value, dot);
+  // `completeEdits` adds nothing to edits that set top-level members.
+  return current && value === null ? editPlain(current, edits, dot) : undefined;
+}
+
+function isRetry({ once, hasRecord }: EditContext): boolean {
+  return once !== undefined && hasRecord(once);
+}
+
+export function* versionFromParts(
+  cell: Cell,
+  change: DocumentChange,
+  mint: VersionMint,
 ): Steps<Sibling> {
   const { merging, value } = change;
   const by = editContextOf(cell, change, mint.dot);
@@ -269,7 +329,7 @@ function* applyToRecord(
   { schema, previous }: { schema: DocumentSchema; previous: string | null },
 ): Steps<MergingDocument> {
   const { by } = step;
-  schema.checkBefore(previous, by.once !== undefined && by.hasRecord(by.once));
+  schema.checkBefore(previous, isRetry(by));
   const edits = step.edits === 'PUT' ? step.edits : schema.completeEdits(previous, step.edits);
   const basis = previous === null || schema.deletesRecord ? undefined : step.basis;
   const after = yield* applyChange(before, { ...step, edits, basis });
@@ -307,7 +367,11 @@ function* clearDocument(document: MergingDocument, by: EditContext): Steps<Mergi
 /** A deletion always passes. */
 function* checkDocument(
   merging: MergingChange,
-  { parts, previous, value }: MergingDocument & { previous: string | null; value: string | null },
+  {
+    parts,
+    previous,
+    value,
+  }: Pick<MergingDocument, 'parts'> & { previous: string | null; value: string | null },
 ): Steps<void> {
   if (value === null) return;
   checkSize(value, merging);

@@ -11,6 +11,8 @@ import {
   DeadlinePassedError,
   UniqueIndexFenceError,
 } from '../../replica/replica.ts';
+import { withTimeout } from '../../../base/runtime/deadline.ts';
+import type { Cell } from '../../causality/cell.ts';
 import type { Deps } from '../deps.ts';
 import {
   listFenceError,
@@ -43,6 +45,8 @@ export interface MintRequest {
 
 /** A replica that responded this recently needs no liveness probe. */
 const recentResponseMs = 5;
+/** The probe in flight to each replica. Without it, every write of a long tick would send its own. */
+const probes = new WeakMap<Target['replica'], Promise<unknown>>();
 const recheckMs = 50;
 
 /**
@@ -71,15 +75,19 @@ export async function mintOnAnyReplica(
     mintError(key, { plan, change, attempts: [...tried.values()], uncertain });
   for (let shouldRetry = true; shouldRetry;) {
     shouldRetry = false;
-    for (const target of await responsiveFirst(deps, key, plan)) {
+    const { targets, guess } = await responsiveFirst(deps, key, plan);
+    const request = { plan, change: guess ? { ...change, guess } : change };
+    for (const target of targets) {
       const startedMs = clock.monotonicMs();
       if (startedMs >= plan.deadlineMs) throw createError();
       const attempt: Attempt<unknown> = { ...createAttempt(target), status: 'PENDING', startedMs };
       tried.set(target, attempt);
-      const result = await mintWithRetries(deps, key, { target, plan, change }).catch((error: unknown) => {
-        // This replica's refusal says nothing about the attempt on a frozen one.
-        throw uncertain ? createError() : toClientError(error, key, change);
-      });
+      const result = await mintWithRetries(deps, key, { target, ...request }).catch(
+        (error: unknown) => {
+          // This replica's refusal says nothing about the attempt on a frozen one.
+          throw uncertain ? createError() : toClientError(error, key, change);
+        },
+      );
       attempt.elapsedMs = clock.monotonicMs() - startedMs;
       if (result instanceof ReplicaError) {
         Object.assign(attempt, { status: result.fault, error: result });
@@ -148,21 +156,43 @@ function isLate(error: ReplicaError): boolean {
   return error.fault === 'TIMEOUT' || error instanceof DeadlinePassedError;
 }
 
-/** Returns the candidates for minting, with the first one that responds to a probe moved to the front. */
-async function responsiveFirst(deps: Deps, key: PlacedKey, plan: Plan): Promise<readonly Target[]> {
+/**
+ * Returns the candidates for minting, with the first one that responds to a probe moved to the front. `guess` is that
+ * replica's cell, if the probe has read this key.
+ */
+async function responsiveFirst(
+  deps: Deps,
+  key: PlacedKey,
+  plan: Plan,
+): Promise<{ targets: readonly Target[]; guess?: Cell | undefined }> {
   const targets = candidates(key, plan);
-  if (targets[0]?.replica.hasRespondedWithin(recentResponseMs)) return targets;
+  const preferred = targets[0]?.replica;
+  if (!preferred || preferred.hasRespondedWithin(recentResponseMs)) return { targets };
+  const { clock, metrics } = deps;
   const { deadlineMs } = plan;
-  const round = await scatter(targets, {
-    clock: deps.clock,
+  const shared = probes.get(preferred);
+  if (shared) {
+    const sinceMs = clock.monotonicMs();
+    // That probe may have a later deadline, and no other replica to turn to.
+    await withTimeout(clock, shared, Math.min(deps.mintMs, (deadlineMs - sinceMs) / 4));
+    if (preferred.hasRespondedSince(sinceMs)) {
+      metrics.writePaths.inc({ path: 'shared_probe' });
+      return { targets };
+    }
+  }
+  const probing = scatter(targets, {
+    clock,
     plan: { need: 1, deadlineMs },
     initialCalls: 1,
     hedge: probeHedge(deps),
     call: ({ replica }) => replica.read(key.ref, { deadlineMs }),
   });
-  const [first] = round.replies;
-  if (!first) return targets;
-  return [first.target, ...targets.filter((target) => target !== first.target)];
+  if (!shared) probes.set(preferred, probing);
+  const [first] = (await probing).replies;
+  if (!shared) probes.delete(preferred);
+  if (!first) return { targets };
+  const others = targets.filter((target) => target !== first.target);
+  return { targets: [first.target, ...others], guess: first.reply?.cell };
 }
 
 /**

@@ -24,6 +24,10 @@ export function createMinted(args: {
 }): Minted {
   const { cell, previous } = args;
   const forwards = new Map<string, { untilMs: number; outcome: Promise<JoinOutcome> }>();
+  // `cell` descends from `previous`. Sending the same object to every replica reuses its encoding and digest.
+  const join = (stored: Cell, sent: Cell): Cell =>
+    stored === previous.cell && sent === cell ? cell : keepSiblings.join(stored, sent);
+  const convergence = { ...keepSiblings, join };
   return {
     cell,
     forward(replica, ref, deadlineMs) {
@@ -31,7 +35,7 @@ export function createMinted(args: {
       const existing = forwards.get(name);
       if (existing && existing.untilMs >= deadlineMs) return existing.outcome;
       // An up-to-date replica holds the minting replica's previous cell, so no read is needed.
-      const request = { ref, cell, convergence: keepSiblings, guess: previous };
+      const request = { ref, cell, convergence, guess: previous };
       // After a move, the majority is a different set of replicas.
       const deletion = args.deletion?.ref.epoch === ref.epoch ? args.deletion : undefined;
       const send = async (): Promise<JoinOutcome> => {

@@ -1,3 +1,5 @@
+import type { Cell } from '../../causality/cell.ts';
+import { includes } from '../../causality/version-vector.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import { absentCell, ReplicaError, type CellRef, type Replica } from '../../replica/replica.ts';
@@ -5,6 +7,7 @@ import { charsOf } from '../../replica/guard/traffic.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
 import type { DeletionMarker } from '../../repair/retirement/deletion-marker.ts';
+import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { HybridClock } from '../../../base/runtime/hybrid-clock.ts';
 import { CellCache, type CachedCell } from './cell-cache.ts';
 import type { Change } from './change.ts';
@@ -51,8 +54,8 @@ const cacheBytes = smallCacheBytes();
  * Mints dots by compare-and-swap, with one queue per key, replica and epoch.
  *
  * Changes that arrive while a swap is in flight are batched into the next one, each with its own dot. A hot key
- * therefore costs one row version per round trip rather than per write. The expected cell comes from a cache; a miss
- * costs one round trip, because a failed swap returns the current cell.
+ * therefore costs one row version per round trip rather than per write. The expected cell comes from a cache or the
+ * write's own read. A wrong one costs a round trip, because a failed swap returns the current cell.
  */
 export class Minter {
   readonly #clock: Clock;
@@ -60,8 +63,15 @@ export class Minter {
   readonly #queues = new SlotMap<MintQueue>();
   readonly #cache = new CellCache(cacheBytes);
   readonly #deletions: DeletionMarker;
+  readonly #metrics: Metrics;
 
-  constructor(deps: { clock: Clock; hybridClock: HybridClock; deletions: DeletionMarker }) {
+  constructor(deps: {
+    clock: Clock;
+    hybridClock: HybridClock;
+    deletions: DeletionMarker;
+    metrics: Metrics;
+  }) {
+    this.#metrics = deps.metrics;
     this.#deletions = deps.deletions;
     this.#clock = deps.clock;
     this.#hybridClock = deps.hybridClock;
@@ -168,12 +178,21 @@ export class Minter {
     return earliestApplyBy(group) > this.#clock.monotonicMs() ? composed : undefined;
   }
 
+  /** Prefers the cell that the write has read, unless this gateway has stored a later one. */
+  #expectedCell(name: string, guess: Cell | undefined): CachedCell {
+    const cached: CachedCell = this.#cache.get(name) ?? absentCell;
+    if (!guess || !includes(guess.context, cached.cell.context)) return cached;
+    if (digestOf(guess) === cached.digest) return cached;
+    this.#metrics.writePaths.inc({ path: 'guess' });
+    return withCell(cached, guess);
+  }
+
   async #mintGroup(name: string, queue: MintQueue, group: PendingMint[]): Promise<void> {
     // Use the earliest time, because after it that writer may have moved on to another replica.
     let applyByMs = earliestApplyBy(group);
     const deadlineMs = Math.max(...group.map((pending) => pending.deadlines.deadlineMs));
     queue.busyUntilMs = applyByMs;
-    let current = this.#cache.get(name) ?? absentCell;
+    let current = this.#expectedCell(name, group[0]?.change.guess);
     let verified = false;
     while (this.#clock.monotonicMs() < applyByMs) {
       const { site } = queue;
@@ -183,8 +202,8 @@ export class Minter {
       if (!composed) break;
       applyByMs = earliestApplyBy(group);
       const { cell, applied, rejected } = composed;
-      if (!verified && cell === current.cell && needsRead(group, rejected.length)) {
-        // Never reject a write based on a cached cell. Another gateway may have resolved the conflict since.
+      if (!verified && cell === current.cell) {
+        // No swap will verify this cell, and a guess must neither reject a write nor acknowledge one.
         current = await queue.replica.read(site.ref, { deadlineMs: applyByMs });
         verified = true;
         continue;
@@ -237,10 +256,6 @@ function groupSizeFor({ cell }: CachedCell, waiting: readonly PendingMint[]): nu
 
 function earliestApplyBy(group: readonly PendingMint[]): number {
   return Math.min(...group.map(({ deadlines }) => deadlines.applyByMs));
-}
-
-function needsRead(group: readonly PendingMint[], rejectedCount: number): boolean {
-  return rejectedCount > 0 || group.some(({ change }) => change.renews);
 }
 
 function withCell(current: CachedCell, cell: CachedCell['cell']): CachedCell {

@@ -38,6 +38,7 @@ export function createGuard(request: UserRequest, write: IntendedWrite): WriteGu
       return request.decide({ operation, key, values, newValue: values[0], knownFields });
     },
     denial: () => request.denial(deniedWrite(write, unmet?.advice)),
+    lacksInputs: () => request.lookups.hasMissing,
     refresh: () => refreshLookups(request),
   };
 }
