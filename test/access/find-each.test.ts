@@ -58,3 +58,25 @@ test.each([{ first: 0 }, { first: 2 }, { first: 3 }, { last: 2 }, { first: 1_000
         );
     }),
 );
+
+test('pages that are too large together are read one by one, and their rows count once', () =>
+  withAccess(
+    async ({ world, here }) => {
+      await here.index('byBoard', ['/board']);
+      for (const board of boards) await here.join(`${board}/ada`);
+      await here.fill(20, (task) => [`t${task}`, { board: boards[task], text: 'x'.repeat(500) }]);
+      await world.sleep(1_000);
+      let scanned = 0;
+      const args = {
+        index: 'byBoard',
+        queries: queriesOf(boards),
+        onScanned: (rows) => (scanned += rows),
+      };
+      const { pages } = await here.call('findEach')(ada, args);
+      expect(pages.map(keysOf)).toEqual(boards.map((_, task) => [`t${task}`]));
+      expect([scanned, here.scans.length]).toEqual([20, 20]);
+    },
+    { conflicts: 'MERGE', rules },
+    {},
+    { pageBytes: 4_000 },
+  ));

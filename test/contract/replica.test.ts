@@ -810,12 +810,12 @@ describe.each([
     await Promise.all(reads);
   });
 
-  test('sends only the digests of eight small cells', async () => {
+  test('sends only the digests of small cells on request', async () => {
     const [cell, keys] = [next(emptyCell), [...'abcdefgh']];
     for (const key of keys) await swap(cell, 0n, key);
     const digests = await replica.readDigests(
       keys.map((key) => ref(key)),
-      inTime(),
+      { ...inTime(), omitsAll: true },
     );
     expect(digests).toEqual(keys.map(() => ({ digest: digestOf(cell), promised: 0 })));
   });

@@ -25,9 +25,9 @@ async function open(conflicts) {
       store.put(me, { keyspace: 'tasks', key: 'k', value, idempotencyKey: value }, { level }),
     );
   };
-  const read = async (kind, options) => {
+  const read = async (kind, options, flags) => {
     const result = await bench.run(
-      store[kind](me, { keyspace: 'tasks', ...requests[kind] }, options),
+      store[kind](me, { keyspace: 'tasks', ...requests[kind], ...flags }, options),
     );
     return result.entry ?? result.entries?.[0] ?? (result.pages?.[0] ?? result).edges[0].entry;
   };
@@ -74,13 +74,39 @@ describe.each(Object.keys(requests))('%s', (kind) => {
   );
 });
 
-test('neither a trimmed cell nor its join can be sent to a replica', async () => {
-  const { bench, keyspace, put, held, holders } = await open('SIBLINGS');
-  const trimmed = forReading(held(holders[0]));
-  await put(2, 'ALL');
-  const key = bench.place(keyspace, 'k');
-  for (const cell of [trimmed, key.convergence.join(held(holders[0]), trimmed)])
-    await expect(joinInto(holders[1], { ...key, cell }, bench.plan())).rejects.toThrow(
-      'must not be stored',
-    );
+test.each(['SIBLINGS', 'LAST_WRITE_WINS'])(
+  'neither a trimmed %s cell nor its join can be sent to a replica',
+  async (conflicts) => {
+    const { bench, keyspace, put, held, holders } = await open(conflicts);
+    const trimmed = forReading(held(holders[0]));
+    await put(2, 'ALL');
+    const key = bench.place(keyspace, 'k');
+    for (const cell of [trimmed, key.convergence.join(held(holders[0]), trimmed)])
+      await expect(joinInto(holders[1], { ...key, cell }, bench.plan())).rejects.toThrow(
+        'must not be stored',
+      );
+  },
+);
+
+test.each(['get', 'getMany', 'range', 'find'])(
+  'a %s for a subscription gets whole cells, even if the cache has trimmed ones',
+  async (kind) => {
+    const { read, held, holders } = await open('MERGE');
+    for (const level of ['ONE', 'QUORUM']) {
+      for (let reads = 0; reads < 3; reads++) await read(kind, { level });
+      expect((await read(kind, { level }, { finishesIntents: true })).cell).toEqual(
+        held(holders[0]),
+      );
+    }
+  },
+);
+
+test('many keys are read within a short timeout, although a replica differs', async () => {
+  const { bench, put, read, holders } = await open('MERGE');
+  holders[2].only('swap', 'refuse');
+  await put(2, 'QUORUM');
+  await bench.quiet();
+  for (const replica of holders) replica.all({ afterMs: 1 });
+  const { live } = await read('getMany', { level: 'ALL', timeoutMs: 15 });
+  expect(JSON.parse(live[0].value).edit).toBe(2);
 });

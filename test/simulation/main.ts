@@ -10,6 +10,7 @@ import type { Scenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { shrink } from './shrink.ts';
 import { markdownTable } from './table.ts';
+import { takePathCounts } from './paths.ts';
 
 const output: Output = {
   isTerminal: process.stdout.isTTY,
@@ -41,6 +42,7 @@ async function runSeeds(scenario: Scenario, runs: number, options: Options): Pro
   const startMs = performance.now();
   let operations = 0;
   let cacheHits = 0;
+  takePathCounts();
   for (let run = 0; run < runs; run += 1) {
     const how = runOptions(options, options.seed + run);
     const result = await runScenario(scenario, how);
@@ -59,6 +61,7 @@ async function runSeeds(scenario: Scenario, runs: number, options: Options): Pro
   progress.end(
     `${scenario.name.padEnd(16)} ok: ${runs} runs, ${operations} operations, ${cacheHits} cache hits, ${speed}`,
   );
+  output.write(`${' '.repeat(17)}${takePathCounts()}\n`);
   return true;
 }
 

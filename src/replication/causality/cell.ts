@@ -145,8 +145,7 @@ export function join(a: Cell, b: Cell): Cell {
     ...b.siblings.filter(({ dot }) => !inA.has(formatDot(dot)) && !covers(a.context, dot)),
   ];
   const context = merge(a.context, b.context);
-  const joined = { siblings: siblings.sort(byDot), context, ...joinOutcomes(a, b, context) };
-  return a.isTrimmed || b.isTrimmed ? { ...joined, isTrimmed: true } : joined;
+  return { siblings: siblings.sort(byDot), context, ...joinOutcomes(a, b, context) };
 }
 
 /** Fast path for an overwrite: `later` has seen all of `earlier` and holds only versions that are new to it. */
@@ -155,14 +154,19 @@ function supersedes(later: Cell, earlier: Cell): boolean {
   return !later.siblings.some(({ dot }) => covers(earlier.context, dot));
 }
 
-export function joinOutcomes(a: Cell, b: Cell, context: VersionVector): { outcomes?: Outcomes } {
-  if (!a.outcomes && !b.outcomes) return {};
+export function joinOutcomes(
+  a: Cell,
+  b: Cell,
+  context: VersionVector,
+): Pick<Cell, 'outcomes' | 'isTrimmed'> {
+  const mark = a.isTrimmed || b.isTrimmed ? { isTrimmed: true as const } : {};
+  if (!a.outcomes && !b.outcomes) return mark;
   const outcomes = mergeOutcomes(
     a.outcomes ?? noOutcomes,
     b.outcomes ?? noOutcomes,
     latestUs(context),
   );
-  return outcomes.size === 0 ? {} : { outcomes };
+  return outcomes.size === 0 ? mark : { outcomes, ...mark };
 }
 
 export function withOutcome(cell: Cell, writeId: string, outcome: OutcomeRecord): Cell {

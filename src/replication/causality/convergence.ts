@@ -42,8 +42,9 @@ export const lastWriteWins: Convergence = {
 export const regionalLastWriteWins: Convergence = { ...lastWriteWins, mayBeProvisional: true };
 
 function joinProvisional(a: Cell, b: Cell): Cell {
-  const { outcomes } = joinOutcomes(a, b, merge(a.context, b.context));
+  const { outcomes, isTrimmed } = joinOutcomes(a, b, merge(a.context, b.context));
   const joined = joinCandidates(a, b, outcomes);
+  if (isTrimmed) return { ...joined, ...(outcomes && { outcomes }), isTrimmed };
   return !outcomes || outcomes === joined.outcomes ? joined : { ...joined, outcomes };
 }
 

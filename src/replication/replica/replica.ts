@@ -68,13 +68,8 @@ export const absentCell: StoredCell = { cell: emptyCell, digest: 0n, promised: 0
 export type CellDigest = Omit<StoredCell, 'cell'>;
 export type BriefCell = StoredCell | CellDigest;
 
-/** Size of the encoded versions from which even a single cell is worth replacing by its digest. */
+/** Size of the encoded versions at which `readDigests` omits a cell's contents. */
 export const largeCellBytes = 4_096;
-
-/** Returns the size from which `readDigests` omits contents. Among many keys, even small cells add up. */
-export function digestThreshold(keys: number, largeBytes = largeCellBytes): number {
-  return keys < 8 ? largeBytes : 0;
-}
 
 export function hasCell(response: BriefCell): response is StoredCell {
   return 'cell' in response;
@@ -88,6 +83,8 @@ export interface Trimming {
 export interface ReadOptions extends CallOptions, Trimming {
   /** Pass the same instance to every replica that is asked for the same keys. */
   readonly shared?: SharedCells;
+  /** If true, `readDigests` omits the contents of small cells too. */
+  readonly omitsAll?: boolean | undefined;
 }
 
 /**
@@ -140,7 +137,7 @@ export interface CellStore {
   read(ref: CellRef, options: ReadOptions): Promise<StoredCell>;
   /** Reads several cells of one keyspace, in the order of `refs`. The call succeeds or fails as a whole. */
   readMany(refs: readonly CellRef[], options: ReadOptions): Promise<readonly StoredCell[]>;
-  /** Like `readMany`, but omits the contents of cells that reach the `digestThreshold`. */
+  /** Like `readMany`, but omits the contents of cells of `largeCellBytes` or more. */
   readDigests(refs: readonly CellRef[], options: ReadOptions): Promise<readonly BriefCell[]>;
   /** Compares and swaps one cell, and appends to the change log atomically. Batched like `read`. */
   swap(ref: CellRef, request: SwapRequest, options: CallOptions): Promise<SwapResult>;
@@ -196,7 +193,7 @@ export interface ScanRequest extends Trimming {
   /** See `CellRef.epoch`. */
   readonly epoch?: number;
   /** Pass the same instance to every replica that is asked for the same page. */
-  readonly shared?: SharedPages;
+  readonly shared?: SharedPages | undefined;
 }
 
 /** One scan, or several of one index with the same direction and epoch. */
@@ -213,6 +210,12 @@ export class SharedPages {
   /** The raw text of each row. `cells` holds the decoded rows in the same order. */
   rows: readonly string[] = [];
   cells: ScanPage['cells'] = [];
+  /** If true, the pages of different replicas are copies of each other, and the request pays for only one. */
+  readonly areCopies: boolean;
+
+  constructor({ areCopies = false } = {}) {
+    this.areCopies = areCopies;
+  }
 }
 
 export interface ScanPage {

@@ -47,6 +47,7 @@ import type { Lane } from './network.ts';
 import { IdentityClient } from './identity-client.ts';
 import type { Server } from './server.ts';
 import { Wire, type Call, type Responder, type LinkDeps } from './wire.ts';
+import { countPath } from '../paths.ts';
 
 const connectMs = 400;
 const maxCallMs = 1_500;
@@ -102,11 +103,12 @@ export class Link implements Replica {
   }
   readDigests(
     refs: readonly CellRef[],
-    { deadlineMs, trims }: ReadOptions,
+    { deadlineMs, trims, omitsAll }: ReadOptions,
   ): Promise<readonly BriefCell[]> {
     const act = (replica: Replica, options: CallOptions) =>
-      replica.readDigests(refs, { ...options, trims });
+      replica.readDigests(refs, { ...options, trims, omitsAll });
     const key = refs.map((ref) => ref.key).join(' ');
+    if (omitsAll) countPath('digests of small cells', refs.length);
     return this.#send({ name: 'readDigests', key, deadlineMs, writes: false, act });
   }
   swap(
@@ -156,6 +158,7 @@ export class Link implements Replica {
   }
   scanMany: Replica['scanMany'] = (requests, { deadlineMs }) => {
     const act = (replica: Replica, options: CallOptions) => replica.scanMany(requests, options);
+    if (requests.length > 1) countPath('shared pages', requests.length);
     const key = requests.map(({ from }) => from).join(' ');
     return this.#send({ name: 'scan', key, deadlineMs, writes: false, act });
   };
@@ -383,6 +386,7 @@ export class Link implements Replica {
       await this.#connect(call);
     const { incarnation } = this;
     const answer = await this.#wire.send(call);
+    if (!call.writes) countPath('trimmed cells', trimmedCellsIn(answer));
     // Only reads and votes must come from the expected incarnation. Any database may take a write.
     const isVote = !call.writes || call.name.startsWith('prepare');
     if (!this.identityStore.verify || !isVote || this.#lastResponder === incarnation) return answer;
@@ -427,4 +431,10 @@ export class Link implements Replica {
     this.#verifiedBoot = this.#wire.boot;
     this.incarnation = now?.incarnation;
   }
+}
+
+function trimmedCellsIn(answer): number {
+  const parts = Array.isArray(answer) ? answer : answer?.cells;
+  if (Array.isArray(parts)) return parts.reduce((sum, part) => sum + trimmedCellsIn(part), 0);
+  return (answer?.stored ?? answer)?.cell?.isTrimmed ? 1 : 0;
 }

@@ -92,7 +92,7 @@ import {
   type SwapRequest,
   type SwapResult,
   type Trimming,
-  digestThreshold,
+  type ReadOptions,
 } from '../../../src/replication/replica/replica.ts';
 import {
   loggedVersions,
@@ -156,9 +156,12 @@ export class MemoryReplica implements Replica {
   readMany(refs: readonly CellRef[], options?: Trimming): Promise<readonly StoredCell[]> {
     return Promise.all(refs.map((ref) => this.read(ref, options)));
   }
-  async readDigests(refs: readonly CellRef[], options?: Trimming): Promise<readonly BriefCell[]> {
+  async readDigests(
+    refs: readonly CellRef[],
+    options?: ReadOptions,
+  ): Promise<readonly BriefCell[]> {
     return (await this.readMany(refs, options)).map((cell) =>
-      toBriefCell(cell, digestThreshold(refs.length, this.#options.largeBytes)),
+      toBriefCell(cell, options?.omitsAll ? 0 : this.#options.largeBytes),
     );
   }
 

@@ -72,7 +72,7 @@ import type {
   ResponseSizeMeter,
 } from '../store.ts';
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
-import type { Reader, ReadOptions } from './reader.ts';
+import { type Reader, type ReadOptions, mayTrim } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -385,7 +385,14 @@ async function readIndex(
   const { coordinator, cluster, reader } = deps;
   const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, readOptions);
   const { merges } = policies[keyspace.conflicts];
-  const options = { ...scan, plan: readOptions.plan, selection, merges, resolve, trims: true };
+  const options = {
+    ...scan,
+    plan: readOptions.plan,
+    selection,
+    merges,
+    resolve,
+    trims: mayTrim(readOptions),
+  };
   try {
     const placed = cluster.placeRange(keyspace, prefixBounds(scan.keyPrefix));
     return await withPageErrors(readOptions, findPage(coordinator, placed, options));

@@ -23,7 +23,7 @@ import { toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { verifyCursor, signCursor } from '../signing/signed-values.ts';
 import { readLeadingRanges } from './leading-ranges.ts';
-import type { Reader, ReadOptions } from './reader.ts';
+import { type Reader, type ReadOptions, mayTrim } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
 import type { Signer } from '../signing/signer.ts';
 import { inheritDependencies, markPartial, type Floor, type Session } from '../sessions/session.ts';
@@ -108,7 +108,12 @@ export async function readRange(
           ...size,
           place: (part) => cluster.placeScan(keyspace, part),
           read: (placed) =>
-            range(deps, placed, { ...size, plan: options.plan, resolve, trims: true }),
+            range(deps, placed, {
+              ...size,
+              plan: options.plan,
+              resolve,
+              trims: mayTrim(readOptions),
+            }),
         });
       },
     },
@@ -212,7 +217,10 @@ async function coveredEntries(
   // Most listed keys that are not on the page were deleted, so one batched read of them is cheap.
   const missing = listed.map(({ key }) => key).filter((key) => !cells.has(key));
   const placedKeys = missing.map((key) => cluster.placeKey(keyspace, key));
-  const read = await readMany(deps, placedKeys, { plan: readOptions.plan, trims: true });
+  const read = await readMany(deps, placedKeys, {
+    plan: readOptions.plan,
+    trims: mayTrim(readOptions),
+  });
   const receipts = new Map<string, Receipt>();
   const resolving = missing.map(async (key, index) => {
     const found = read[index];

@@ -47,9 +47,14 @@ export interface ReadOptions {
   /** For follower reads at ONE in a LEADER keyspace. */
   readonly maxStalenessMs?: number | undefined;
   readonly finishesIntents?: true;
-  /** Set if the caller needs the cell's outcome records. Only for `read`. */
+  /** Set if the caller needs the cell's outcome records. */
   readonly needsRecords?: boolean | undefined;
   readonly unlistedQuorum?: UnlistedQuorum | undefined;
+}
+
+/** A feed joins what it has read with later states, and needs the records to recognize two attempts of one write. */
+export function mayTrim({ needsRecords, finishesIntents }: ReadOptions): boolean {
+  return !needsRecords && !finishesIntents;
 }
 
 /** The first read of a key. `result` is undefined if the level requires agreement and the replicas disagreed. */
@@ -89,7 +94,7 @@ export class Reader {
   async read({ keyspace, key }: KeyInKeyspace, readOptions: ReadOptions): Promise<EntryRead> {
     const { coordinator } = this.#deps;
     const target = this.#locate(keyspace, key);
-    const trims = !readOptions.needsRecords;
+    const trims = mayTrim(readOptions);
     if (readOptions.level.route === 'consensus') {
       const { plan } = readOptions;
       const result = await readIf(coordinator, target.placed, {
@@ -204,9 +209,11 @@ export class Reader {
     }
     const reading = [...planned.values()].map(async ({ plan, targets }) => {
       const keys = targets.map(({ placed }) => placed);
-      const batchRead = isConsensus
-        ? readMany(coordinator, keys, { plan, usable: agreeOnConsensus, trims: true })
-        : readKeys(this.#deps, keys, { keyspace, plan, reuse: readOptions.reuse });
+      const [trims, usable] = [mayTrim(readOptions), isConsensus ? agreeOnConsensus : undefined];
+      const batchRead =
+        isConsensus || !trims
+          ? readMany(coordinator, keys, { plan, usable, trims })
+          : readKeys(this.#deps, keys, { keyspace, plan, reuse: readOptions.reuse });
       const results = await (isRaisedForSession(plan, readOptions)
         ? withSessionErrors(batchRead)
         : batchRead);

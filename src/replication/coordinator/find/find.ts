@@ -3,7 +3,7 @@ import type { StoreError } from '../../../base/errors.ts';
 import { contains } from '../../indexing/selection.ts';
 import { keyAt } from '../../indexing/terms.ts';
 import { charsOf } from '../../replica/guard/traffic.ts';
-import type { ScanPage, Replica } from '../../replica/replica.ts';
+import { type ScanPage, type Replica, SharedPages } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { respondersOf, type PageBasis } from '../range/page-basis.ts';
 import { PageFill, rowsThatFit, valueBytes } from '../range/page-fill.ts';
@@ -71,11 +71,10 @@ export interface FoundPage {
 export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
   const { plan, calls, known } = options;
   const read = async (current: PlacedRange): Promise<FoundPage> => {
-    const isShared = calls && !known && current.groups.length === 1;
-    const first = isShared && (await calls.firstPage(deps, current, options));
-    return (
-      (first && (await asResult(deps, current, first, options))) || merge(deps, current, options)
-    );
+    if (!calls || known || current.groups.length > 1) return merge(deps, current, options);
+    const query = { ...options, pages: new SharedPages({ areCopies: true }) };
+    const first = await calls.firstPage(deps, current, query);
+    return (first && (await asResult(deps, current, first, query))) ?? merge(deps, current, query);
   };
   return traced(deps, { name: 'find', plan }, () =>
     retryOnStaleTopology(deps.clock, { placed, plan }, read),

@@ -1,11 +1,11 @@
 import type { Selection } from '../../indexing/selection.ts';
-import {
+import type {
   SharedPages,
-  type PageDigest,
-  type Replica,
-  type ScanPage,
-  type ScanRequest,
-  type SimilarScans,
+  PageDigest,
+  Replica,
+  ScanPage,
+  ScanRequest,
+  SimilarScans,
 } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { respondersOf } from '../range/page-basis.ts';
@@ -26,6 +26,8 @@ export interface PageQuery extends RangeOptions {
   readonly selection: Selection;
   /** The half-open range of positions that the page may cover. */
   readonly bounds: { readonly from: string; readonly to: string };
+  /** Keeps the query's latest page, whichever replica or read it came from. */
+  readonly pages?: SharedPages;
 }
 
 /** A page of index entries that a quorum has listed alike. */
@@ -88,11 +90,11 @@ function asOnePage(
   received: (readonly ScanPage[])[],
 ): Scanner {
   const scansOf = (request: ScanRequest): SimilarScans => {
-    const scanOf = ({ bounds: { from, to } }: PageQuery) => ({
+    const scanOf = ({ bounds: { from, to }, pages }: PageQuery) => ({
       ...request,
       from,
       to,
-      shared: new SharedPages(),
+      shared: pages,
     });
     return [scanOf(first), ...others.map(scanOf)];
   };

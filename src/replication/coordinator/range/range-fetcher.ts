@@ -28,6 +28,8 @@ export interface ScanPosition extends ScanProgress {
 
 interface FetcherOptions extends RangeOptions {
   readonly order: PageOrder;
+  /** Set if an earlier read has received pages of this range, which the new ones replace. */
+  readonly pages?: SharedPages | undefined;
   /** Set if several queries share their calls: when they started. They ask no replica just to compare it. */
   readonly sharedSinceMs?: number | undefined;
 }
@@ -73,7 +75,11 @@ export class RangeFetcher {
     this.#limit = Math.min(maxFetchSize, args.limit + 1);
     this.#order = args.order;
     this.#hedge = deps.hedging.forCall('scan');
-    const scanOptions = { reverse: args.reverse, shared: new SharedPages(), trims: args.trims };
+    const scanOptions = {
+      reverse: args.reverse,
+      shared: args.pages ?? new SharedPages(),
+      trims: args.trims,
+    };
     const targets = sortByHealth(placed.targets, 'read');
     this.sources = targets.map((target) => new RangeSource(target, placed, scanOptions));
     const isAlone = args.sharedSinceMs === undefined;

@@ -12,6 +12,9 @@ import type { Target } from '../plan.ts';
 
 /** With less time than this before the deadline, no further call is sent. */
 const minRemainingMs = 20;
+/** From this many keys on, even small cells add up to more than their digests. */
+const manyKeys = 8;
+const spareRoundTrips = 10;
 
 interface FullRead {
   readonly target: Target;
@@ -50,7 +53,7 @@ export class DigestRead {
     const fullRead = this.#fullRead;
     if (!fullRead) return this.#readFull(target);
     return target.replica
-      .readDigests(this.#refs, this.#options)
+      .readDigests(this.#refs, { ...this.#options, omitsAll: this.#prefersDigests(target) })
       .then((responses) =>
         responses.every(hasCell) ? responses : this.#complete(target, responses, fullRead),
       );
@@ -65,6 +68,13 @@ export class DigestRead {
         ? response
         : this.#complete(target, responses, fullRead).then(single);
     });
+  }
+
+  /** A digest that differs costs further round trips, which must be short and fit well before the deadline. */
+  #prefersDigests({ replica, isRemote }: Target): boolean {
+    if (isRemote || this.#refs.length < manyKeys) return false;
+    const leftMs = this.#options.deadlineMs - this.#deps.clock.monotonicMs();
+    return leftMs >= spareRoundTrips * Math.max(minRemainingMs, replica.latencyMs ?? 0);
   }
 
   #readFull(target: Target): FullRead['response'] {

@@ -103,9 +103,7 @@ export class PostgresBarrier implements Barrier, CellSource {
 
   /** The cast is safe because the read omits no cell. */
   readMany: CellSource['readMany'] = (refs, options) =>
-    this.#call(wholeRead, { refs, shared: undefined, digestOnly: false }, options) as Promise<
-      readonly StoredCell[]
-    >;
+    this.#call(wholeRead, { refs, shared: undefined }, options) as Promise<readonly StoredCell[]>;
 
   close(): void {
     this.#connection.destroy();

@@ -11,6 +11,7 @@ import type {
   Entry,
   Page,
   RequestArguments,
+  ResponseSizeMeter,
 } from '../../../data/service/store.ts';
 import { LookupLimitError } from '../lookups/lookup-memory.ts';
 import { QueryFields } from '../query-fields.ts';
@@ -27,6 +28,7 @@ import { readWholePage, readWholePages } from './whole-page.ts';
 import { StoreError } from '../../../base/errors.ts';
 
 type IndexQuery = Request<'findEach'>['queries'][number];
+type FirstPages = ReadonlyMap<IndexQuery, Page | undefined>;
 
 /** Rules need the value of every row. */
 const withValues = { omitValues: false, allowsBareKeys: false } as const;
@@ -141,16 +143,17 @@ export async function findEachVisible(
       findEachVisible(request, args, call),
     );
   const pages: Page[] = [];
+  let firstPages: FirstPages | undefined = new Map();
   for (let start = 0; start < queries.length; start += maxQueriesTogether) {
     const some = queries.slice(start, start + maxQueriesTogether);
-    const firstPages = await withOwnLookups(request, call, (own) =>
+    firstPages &&= await withOwnLookups(request, call, (own) =>
       readFirstPages(own, { ...shared, queries: some }, call),
     );
     const run = ([at, query]: [number, IndexQuery]): Promise<void> =>
       withOwnLookups(request, call, async (own) => {
         const [one, firstPage] = [
           { ...query, ...shared, kind: 'find' } as const,
-          firstPages.get(query),
+          firstPages?.get(query),
         ];
         pages[start + at] = await (firstPage
           ? filterPage(own, {
@@ -183,19 +186,21 @@ function lacksRoom(error: unknown): boolean {
 
 /**
  * Returns the unfiltered first pages of the queries that the rules allow both before and after the read. It returns
- * none if they do not fit in memory together, since hidden rows may be the cause.
+ * undefined, and no error, if together they exceed the size of one page or the memory: hidden rows may be the cause.
  */
 async function readFirstPages(
   request: UserRequest,
   args: Request<'findEach'>,
   call: Call,
-): Promise<ReadonlyMap<IndexQuery, Page | undefined>> {
+): Promise<FirstPages | undefined> {
   const { keyspace, index } = args;
   const all = args.queries.map((query) => ({
     query,
     fields: new QueryFields(request, { ...query, keyspace, index }),
   }));
   const isAllowed = ({ fields }: { fields: QueryFields }) => fields.decide() === 'ALLOW';
+  // Pages that are read again must count only once.
+  const scanned: number[] = [];
   try {
     const allowed = await request.settle(
       () => all.filter(isAllowed),
@@ -207,19 +212,34 @@ async function readFirstPages(
       const size = Math.min(firstBatchSize(request, 'ALLOW', limit), maxBatchSize);
       return reverse ? { ...query, last: size } : { ...query, first: size };
     });
-    const unfiltered = unfilteredCall(request.remaining(call));
-    const { pages } = await request.deps.store.scan(unfiltered, {
+    const responseSize = limitedTo(request.deps.coordinator.pageBytes);
+    const unfiltered = { ...unfilteredCall(request.remaining(call)), responseSize };
+    const batch = {
       ...args,
       ...withValues,
       queries,
-    });
+      onScanned: (rows: number) => scanned.push(rows),
+    };
+    const { pages } = await request.deps.store.scan(unfiltered, batch);
     const confirmed = await request.confirm(() => allowed.map(isAllowed));
+    for (const rows of scanned) args.onScanned?.(rows);
     return new Map(allowed.map(({ query }, at) => [query, confirmed[at] ? pages[at] : undefined]));
   } catch (error) {
     if (isOverloaded(error) || (error instanceof StoreError && error.code === 'LIMIT_EXCEEDED'))
-      return new Map();
+      return undefined;
     throw error;
   }
+}
+
+function limitedTo(maxBytes: number): ResponseSizeMeter {
+  let total = 0;
+  return {
+    add(bytes) {
+      total += bytes;
+      if (total > maxBytes)
+        throw new StoreError('LIMIT_EXCEEDED', 'The pages are too large to read together.');
+    },
+  };
 }
 
 function readableKeys(request: UserRequest) {

@@ -8,7 +8,7 @@ import {
   type SharedCells,
   type StoredCell,
   type Trimming,
-  digestThreshold,
+  largeCellBytes,
 } from '../../replica.ts';
 import { oldestEpoch } from '../../topology-fence.ts';
 import type { Batcher } from '../batching/batcher.ts';
@@ -25,7 +25,8 @@ import { parseCells } from './rows.ts';
 
 interface ReadCall extends Trimming {
   readonly refs: readonly CellRef[];
-  readonly digestOnly: boolean;
+  /** The size from which a cell comes as its digest. */
+  readonly digestFrom?: number;
   readonly shared: SharedCells | undefined;
   /** The index of each key in `shared`, if it is not its index in `refs`. */
   readonly indexes?: readonly number[];
@@ -52,12 +53,12 @@ function readKind(sizeLimit: (keys: number) => number): CallKind<ReadCall, Reply
     },
     values: (calls) => {
       const columns: [string[], string[], string[], number[], boolean[]] = [[], [], [], [], []];
-      for (const { refs, digestOnly, trims = false } of calls)
+      for (const { refs, digestFrom = noSizeLimit, trims = false } of calls)
         for (const { tenant, storageName, key } of refs) {
           columns[0].push(tenant);
           columns[1].push(storageName);
           columns[2].push(key);
-          columns[3].push(digestOnly ? digestThreshold(refs.length) : noSizeLimit);
+          columns[3].push(digestFrom);
           columns[4].push(trims);
         }
       return [...columns, sizeLimit(columns[0].length)];
@@ -86,9 +87,9 @@ export const wholeRead: CallKind<ReadCall, Reply> = {
 export function readDigests(
   batcher: Batcher,
   refs: readonly CellRef[],
-  { deadlineMs, shared, trims }: ReadOptions,
+  { deadlineMs, shared, trims, omitsAll }: ReadOptions,
 ): Promise<readonly BriefCell[]> {
-  const call = { refs, digestOnly: true, shared, trims };
+  const call = { refs, digestFrom: omitsAll ? 0 : largeCellBytes, shared, trims };
   return batcher.call(firstRead, call, deadlineMs) as Promise<readonly BriefCell[]>;
 }
 
@@ -100,7 +101,7 @@ export function readInFull(
 ): Promise<readonly StoredCell[]> {
   const batch = refs[0] && readMeterOf(refs[0].tenant)?.batch;
   return batcher
-    .call(firstRead, { refs, digestOnly: false, shared, trims }, deadlineMs)
+    .call(firstRead, { refs, shared, trims }, deadlineMs)
     .then((reply) =>
       reply.some((cell) => typeof cell === 'number')
         ? readOmitted(batcher, refs, reply, { deadlineMs, shared, trims, batch })
@@ -130,7 +131,7 @@ async function readOmitted(
   const parts = Map.groupBy(omitted, (_, at) => Math.floor(at / omittedCellsPerBatch));
   const reads = [...parts.values()].map(async (indexes) => {
     const part = indexes.map((index) => refs[index] as CellRef);
-    const call = { refs: part, digestOnly: false, shared, trims, indexes };
+    const call = { refs: part, shared, trims, indexes };
     const read = await batcher.call(wholeRead, call, deadlineMs, batch);
     indexes.forEach((index, at) => (cells[index] = read[at] as BriefCell));
   });

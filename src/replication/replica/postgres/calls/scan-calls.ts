@@ -85,8 +85,10 @@ function createPageKind(variant: ScanVariant): ScanKind<ScanPage> {
     cells: {
       count: (scans) => scans.length,
       // A range keeps only its latest page from each replica.
-      nameOf: (scans, replica, at) =>
-        `${replica}\0${scans[at]?.shared?.id ?? scans[at]?.from ?? ''}`,
+      nameOf: (scans, replica, at) => {
+        const { shared, from = '' } = scans[at] as ScanRequest;
+        return `${shared?.areCopies ? '' : replica}\0${shared?.id ?? from}`;
+      },
     },
     values: (calls) => {
       const scans = calls.flat();
