@@ -19,6 +19,7 @@ import { summarize, table, type Summary } from './harness/table.ts';
 import { etcd } from './peers/etcd.ts';
 import { mercurius, mercuriusStandbys } from './peers/mercurius.ts';
 import { postgraphile } from './peers/postgraphile.ts';
+import { inThePast } from './datasets/history.ts';
 import { apiKeys } from './datasets/setup.ts';
 import { scale } from './compare/scale.ts';
 import { withData } from './compare/with-data.ts';
@@ -32,12 +33,16 @@ const results = new URL('./results/', import.meta.url).pathname;
 mkdirSync(results, { recursive: true });
 const contenders: readonly Contender[] = [
   ...[
-    product({ apiKeys }),
-    product({ apiKeys, name: 'uncompiled', env: { QUORATE_FAST_LANE: 'off' } }),
-    product({ name: 'through-yoga', env: { QUORATE_HTTP_SHORTCUT: 'off' }, onlyQuick: true }),
+    product({ apiKeys, env: inThePast }),
+    product({ apiKeys, name: 'uncompiled', env: { ...inThePast, QUORATE_FAST_LANE: 'off' } }),
+    product({
+      name: 'through-yoga',
+      env: { ...inThePast, QUORATE_HTTP_SHORTCUT: 'off' },
+      onlyQuick: true,
+    }),
     product({
       name: 'through-yoga-uncompiled',
-      env: { QUORATE_HTTP_SHORTCUT: 'off', QUORATE_FAST_LANE: 'off' },
+      env: { ...inThePast, QUORATE_HTTP_SHORTCUT: 'off', QUORATE_FAST_LANE: 'off' },
       onlyQuick: true,
     }),
     ...(flags.before === undefined ? [] : [await productIn(flags.before)]),
@@ -90,7 +95,7 @@ function readFlags(): Flags {
 async function productIn(checkout: string): Promise<Contender> {
   const harness = pathToFileURL(join(checkout, 'bench/harness/product.ts')).href;
   const other = (await import(harness)) as { product: typeof product };
-  return other.product({ name: 'before', apiKeys });
+  return other.product({ name: 'before', apiKeys, env: inThePast });
 }
 
 function takesPart({ name, onlyQuick }: Contender, workload: Workload): boolean {

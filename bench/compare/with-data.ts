@@ -1,4 +1,5 @@
 import type { Contender, Running } from '../harness/contender.ts';
+import { itemAt } from '../harness/fill.ts';
 import { listRows, type Operation } from '../harness/operations.ts';
 import { productTemplates } from '../harness/product.ts';
 import { createTasks, indexedPage, indexedPut, pageQuery, putQuery } from '../datasets/tasks.ts';
@@ -9,12 +10,14 @@ import {
   quorateArticles,
 } from '../datasets/articles.ts';
 import { boardCount, createBoards, createTeams, quorateBoards } from '../datasets/boards.ts';
+import { editKeys, returnToPresent } from '../datasets/history.ts';
 import { signIn } from '../datasets/setup.ts';
 import { quorateBank } from '../datasets/banks.ts';
 
 /**
  * Adds the indexed, typed and transactional workloads to a Quorate contender. It uses only the public API, so another
- * checkout gets the same data and requests. It loads only the data that will be measured.
+ * checkout gets the same data and requests. It loads only the data that will be measured. The gateway must
+ * run `inThePast`.
  */
 export function withData(contender: Contender): Contender {
   return {
@@ -23,6 +26,14 @@ export function withData(contender: Contender): Contender {
       const gateway = await contender.start(workplace);
       const needs = (...names: Operation[]): boolean =>
         names.some((name) => workplace.operations?.includes(name));
+      if (workplace.operations?.some((name) => productTemplates[name]?.body.includes('newest'))) {
+        const length = Math.min(listRows, workplace.keys);
+        await editKeys(
+          gateway,
+          'newest',
+          Array.from({ length }, (_, number) => itemAt(number)),
+        );
+      }
       if (needs('find'))
         await createTasks(gateway, { name: 'todos', keys: listRows, fields: ['/status', '/due'] });
       // Every workload on boards has an update, at least as its trickle.
@@ -32,6 +43,7 @@ export function withData(contender: Contender): Contender {
         await createArticles(gateway);
       if (needs('oldArticlesUncached')) await createOldArticles(gateway);
       if (needs('updateLike')) await createLikes(gateway);
+      await returnToPresent(gateway);
       const hasUsers = needs('tasksAsUser', 'updateTaskAsUser');
       const added: Running['operations'] = {
         ...productTemplates,
@@ -40,7 +52,15 @@ export function withData(contender: Contender): Contender {
         ...quorateArticles,
         ...quorateBoards(hasUsers ? await signIn(gateway, boardCount) : []),
       };
-      return { ...gateway, operations: added, bank: quorateBank(gateway.origin) };
+      const { withCacheOf: startSecond } = gateway;
+      const withCacheOf =
+        startSecond && ((bytes: number) => startSecond(bytes).then(returnToPresent));
+      return {
+        ...gateway,
+        ...(withCacheOf && { withCacheOf }),
+        operations: added,
+        bank: quorateBank(gateway.origin),
+      };
     },
   };
 }

@@ -1,6 +1,7 @@
 import type { Running, Template } from '../harness/contender.ts';
 import { send } from '../harness/fill.ts';
 import { keyAt, keySql } from '../harness/load.ts';
+import { editTitles, type Item } from './history.ts';
 import { putAll } from './setup.ts';
 import { boardsSdl, request, update } from './boards.ts';
 
@@ -31,11 +32,11 @@ const sdl = `
     authorId: ID!
   }`;
 
-function records(length: number, valueOf: (number: number) => object): readonly object[] {
+function records<V>(length: number, valueOf: (number: number) => V): readonly Item<V>[] {
   return Array.from({ length }, (_, number) => ({ key: keyAt(number), value: valueOf(number) }));
 }
 
-function articles(topicCount: number): readonly object[] {
+function articles(topicCount: number): readonly Item<{ readonly title: string }>[] {
   return records(topicCount * perTopic, (number) => ({
     title: keyAt(number),
     topic: keyAt(number % topicCount),
@@ -48,10 +49,12 @@ export async function createArticles(gateway: Running): Promise<void> {
   const query = 'mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }';
   await send(gateway.origin, 0, { query, variables: { sdl: boardsSdl + sdl } });
   await putAll(gateway, 'Article', articles(topics));
+  await editTitles(gateway, 'Article', articles(topics));
 }
 
 export async function createOldArticles(gateway: Running): Promise<void> {
   await putAll(gateway, 'OldArticle', articles(10 * topics));
+  await editTitles(gateway, 'OldArticle', articles(10 * topics));
 }
 
 export async function createLikes(gateway: Running): Promise<void> {
@@ -98,8 +101,8 @@ const filtered = (plural: string): string =>
   `ID!) { ${plural}(where: { topic: { eq: $k } }, ${page})`;
 
 function retitle(model: string, keys: number): Template {
-  const query = `mutation ($k: ID!, $title: String!) { update${model}(id: $k, input: { title: $title }, consistency: QUORUM) { ${model.toLowerCase()} { key: id title } } }`;
-  return { ...update(query), keys };
+  const query = `mutation ($k: ID!, $title: String!, $once: String) { update${model}(id: $k, input: { title: $title }, idempotencyKey: $once, consistency: QUORUM) { ${model.toLowerCase()} { key: id title } } }`;
+  return { ...update(query, { once: '{{unique}}' }), keys };
 }
 
 export const quorateArticles: Running['operations'] = {

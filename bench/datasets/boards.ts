@@ -4,6 +4,7 @@ import { send } from '../harness/fill.ts';
 import { filler, keyAt, userAt } from '../harness/load.ts';
 import { listRows } from '../harness/operations.ts';
 import { rootField } from '../harness/post.ts';
+import { editTitles } from './history.ts';
 import { putAll } from './setup.ts';
 
 // A typed application of boards, tasks and people, with the same records and requests for Quorate and PostGraphile.
@@ -67,12 +68,14 @@ export async function createBoards(gateway: Running): Promise<void> {
   await putAll(gateway, 'Person', persons);
   await putAll(gateway, 'Board', boards);
   await putAll(gateway, 'Task', tasks);
+  await editTitles(gateway, 'Task', tasks);
 }
 
 /** Adds the records that `teamBoards` reads. */
 export async function createTeams(gateway: Running): Promise<void> {
   await putAll(gateway, 'Board', teamBoards);
   await putAll(gateway, 'Task', teamTasks);
+  await editTitles(gateway, 'Task', teamTasks);
 }
 
 function insert(table: string, rows: readonly (readonly string[])[]): string {

@@ -5,6 +5,7 @@ import { send } from '../harness/fill.ts';
 import { filler, keyAt, keySql } from '../harness/load.ts';
 import { listRows } from '../harness/operations.ts';
 import { post, rootField } from '../harness/post.ts';
+import { editKeys, type Item } from './history.ts';
 import { createKeyspace, putAll } from './setup.ts';
 
 const pageSize = 20;
@@ -34,13 +35,14 @@ export async function createTasks(gateway: Running, input: TaskKeyspace): Promis
       const length = Math.min(keysPerStep, keys - start);
       const items = Array.from({ length }, (_, offset) => taskAt(start + offset, keys));
       await putAll(gateway, name, items);
+      await editKeys(gateway, name, items);
     }
   };
   await Promise.all(Array.from({ length: loadConcurrency }, loadInTurn));
   console.error(`${keys} keys loaded in ${((performance.now() - startMs) / 1_000).toFixed(1)} s`);
 }
 
-function taskAt(number: number, keys: number): object {
+function taskAt(number: number, keys: number): Item<object> {
   const key = keyAt(number);
   const due = keyAt((number * stride) % keys);
   return { key, value: { status: 'open', due, text: key + filler(valueBytes) } };

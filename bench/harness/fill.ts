@@ -63,7 +63,7 @@ export async function fill({
   );
 }
 
-function itemAt(number: number): { key: string; value: string } {
+export function itemAt(number: number): { key: string; value: string } {
   const key = keyAt(number);
   return { key, value: key + filler(100) };
 }

@@ -160,10 +160,7 @@ const queryWorkloads: readonly Workload[] = [
   },
 ];
 
-/**
- * A gateway stops caching a keyspace for up to 32 s when that does not pay, which would affect the next workload. The
- * workloads that gain most from the cache therefore come first.
- */
+/** The workloads with many writes come last, because they make the records recent. */
 const listWorkloads: readonly Workload[] = [
   ...lists.map(fitting),
   fitting({ ...tasks, name: 'tasks as USER', read: 'tasksAsUser', aim: 0.9 }),
