@@ -40,6 +40,9 @@ export interface ClientOptions {
   readonly ranges?: boolean;
   /** Extra keys for some reads and writes. Together they do not fit in a token. */
   readonly bulk?: readonly string[];
+  readonly usesPutMany?: boolean;
+  /** Gives each edit of a document an idempotency key. */
+  readonly hasKeys?: boolean;
   /** Whether writes and deletes omit the context. */
   readonly blind?: boolean;
   /** Maximum retries after an unknown outcome, with the same idempotency key, through any gateway. */
@@ -196,7 +199,7 @@ export class Client {
     if (isSoleWriter) this.#written.set(key, [...line.replaced, value]);
     const bulk = this.#bulk();
     return this.#perform(line, (store, options) =>
-      bulk.length === 0
+      bulk.length === 0 && !this.options.usesPutMany
         ? store.put(this.caller, args, options)
         : this.#putMany(
             store,

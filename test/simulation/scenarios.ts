@@ -38,6 +38,7 @@ import { regions } from './workloads/regions/regions.ts';
 import { regionsMoving } from './workloads/regions/regions-moving.ts';
 import { repair } from './workloads/repair.ts';
 import { resolve, resolveLinearizable, resolveNewest } from './workloads/resolve.ts';
+import { failover, failoverMerging } from './workloads/failover.ts';
 import { retried } from './workloads/retried.ts';
 import { retriedLate } from './workloads/retried-late.ts';
 import { resolveSafely } from './workloads/resolve-safely.ts';
@@ -62,6 +63,8 @@ export const scenarios: readonly Scenario[] = [
   quorumPartial,
   retried,
   retriedLate,
+  failover,
+  failoverMerging,
   quorumDisks,
   quorumStandbys,
   handoff,

@@ -27,12 +27,33 @@ function withoutAttempts(cell: Cell): Cell {
   return { ...cell, outcomes: new Map(records) };
 }
 
+function withIdPerAttempt(cell: Cell): Cell {
+  const siblings = cell.siblings.map((version) => {
+    const { parts } = version;
+    const more = parts?.more?.map((part) =>
+      part.kind === 'once' ? { ...part, id: parts.dots[part.by].join(':') } : part,
+    );
+    return more ? { ...version, parts: { ...parts, more } } : version;
+  });
+  return { siblings, context: cell.context };
+}
+
 export const attemptControls: readonly Control[] = [
   {
     name: 'the record of a write does not tell of its attempts',
     scenario: 'retried',
     script: attemptReturns,
     defects: () => rewritingCells(withoutAttempts),
+  },
+  {
+    name: 'a write leaves a frozen replica without listing its attempts',
+    scenario: 'failover',
+    defects: () => rewritingCells(withoutAttempts),
+  },
+  {
+    name: 'an increment leaves a frozen replica without a record, under another ID',
+    scenario: 'failover-merging',
+    defects: () => rewritingCells(withIdPerAttempt),
   },
   {
     name: 'the record of a document change does not list its attempts',

@@ -42,8 +42,8 @@ export const merging: Scenario = {
   },
 };
 
-async function edit(world: World): Promise<void> {
-  const client = new Client(world, { keyspace, read: 'QUORUM', write: 'QUORUM' });
+export async function edit(world: World, options = {}): Promise<void> {
+  const client = new Client(world, { keyspace, read: 'QUORUM', write: 'QUORUM', ...options });
   const mine: { key: string; element: string }[] = [];
   for (let done = 0; done < 30; done += 1) {
     await client.think(60);
@@ -92,7 +92,8 @@ export async function change(
   const beganMs = world.schedule.nowMs;
   try {
     const edits = [{ value: '1', ...edit }];
-    const request = { keyspace, key, changes: edits };
+    const idempotencyKey = client.options.hasKeys ? `edit ${world.newValue()}` : undefined;
+    const request = { keyspace, key, changes: edits, idempotencyKey };
     await gateway.ask((store) => store.update(client.caller, request, { level, timeoutMs }));
     operation.status = 'ok';
     operation.end = world.history.tick();
