@@ -22,7 +22,7 @@ import {
   withCreation,
   type DocumentChange,
 } from '../../../replication/coordinator/write/compose-document.ts';
-import { cannot, StoreError } from '../../../base/errors.ts';
+import { cannot, StoreError, withoutStack } from '../../../base/errors.ts';
 import { sameJson } from '../../../base/json/equal.ts';
 import { testsValue } from '../../../replication/merging/edit.ts';
 import { latestExpiry } from '../../../replication/merging/lifetime.ts';
@@ -228,8 +228,11 @@ export function checkExistence(write: PreparedWrite, before: Entry): Refusal | u
   if (!record) return undefined;
   const exists = before.live.length > 0;
   const isHidden = exists && guard !== undefined && !guard.canRead(before);
+  // Every record counts as hidden until its rule's lookups are read, so this error is frequent.
   if (record.action !== 'create')
-    return exists && !isHidden ? undefined : refuse(notFoundError(refOf(before)));
+    return exists && !isHidden
+      ? undefined
+      : refuse(withoutStack(() => notFoundError(refOf(before))));
   if (!exists) return undefined;
   // A user who could not create the record anyway does not learn that it exists.
   if (guard && !guard.canWrite({ ...before, cell: emptyCell, live: [] }, change.value))
