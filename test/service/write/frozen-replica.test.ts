@@ -98,3 +98,35 @@ test('a write leaves a replica that freezes while its indexes are loaded', async
   expect(code).toBe('OK');
   expect(ms).toBeLessThan(2 * mintMs);
 });
+
+function stallWrites({ clock }, replicas, stallMs) {
+  const endMs = clock.monotonicMs() + stallMs;
+  for (const replica of replicas)
+    replica.fate = (call) =>
+      ['swap', 'prepare'].includes(call)
+        ? { afterMs: Math.max(0, endMs - clock.monotonicMs()) }
+        : undefined;
+}
+
+test.each([undefined, 'once'])(
+  'a write with the idempotency key %s outlasts a stall of all writes',
+  async (idempotencyKey) => {
+    const { bench, holders, send, timed, thawAndRead } = await open();
+    await timed(send(put));
+    stallWrites(bench, holders, 8_000);
+    expect((await timed(send({ ...edit('increment'), idempotencyKey }))).code).toBe('OK');
+    expect(await thawAndRead()).toEqual(['{"n":2}']);
+  },
+);
+
+test('a write that no other replica can take over returns to the stalled one', async () => {
+  const { bench, holders, send, timed, thawAndRead } = await open();
+  await timed(send(put));
+  stallWrites(bench, holders.slice(0, 1), 1_500);
+  for (const other of holders.slice(1)) {
+    other.only('swap', 'refuse');
+    bench.clock.after(1_400, () => other.all(undefined));
+  }
+  expect((await timed(send({ ...edit('increment'), idempotencyKey: 'once' }))).code).toBe('OK');
+  expect(await thawAndRead()).toEqual(['{"n":2}']);
+});

@@ -35,7 +35,6 @@ export class IdempotencyMismatchError extends Error {}
 
 interface QueuedChange {
   readonly change: Change;
-  readonly reject: (error: Error) => void;
 }
 
 /** An expired version is dropped after this delay, which exceeds any clock skew. */
@@ -44,8 +43,7 @@ const tombstoneGraceMs = 60_000;
 /**
  * Applies a batch of changes to a cell, each with the replica's next dot.
  *
- * Changes that fail against this cell are returned in `rejected`, because the cell may be a stale guess. Changes that
- * would fail against any newer cell too are rejected immediately.
+ * Changes that fail against this cell are returned in `rejected`, because the cell may be a stale guess.
  */
 export function* compose<T extends QueuedChange>(
   { cell: start, emptied }: CachedCell,
@@ -65,11 +63,11 @@ export function* compose<T extends QueuedChange>(
       continue;
     }
     if (isResolvedAsNever(cell, change.writeId)) {
-      queued.reject(new FencedWriteError());
+      rejected.push([queued, new FencedWriteError()]);
       continue;
     }
     if (isDisputed(cell, change)) {
-      queued.reject(new IdempotencyMismatchError());
+      rejected.push([queued, new IdempotencyMismatchError()]);
       continue;
     }
     if (hasOrdinaryRecord(cell, change)) {
@@ -77,7 +75,7 @@ export function* compose<T extends QueuedChange>(
       continue;
     }
     if (isFenced(cell, change.writeId)) {
-      queued.reject(new FencedWriteError());
+      rejected.push([queued, new FencedWriteError()]);
       continue;
     }
     const nowUs = hybridClock.tick();

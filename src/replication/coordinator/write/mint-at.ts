@@ -23,8 +23,12 @@ const maxStallMs = 5_000;
 
 /** The replica has stopped responding while others have not. It may have minted the version. */
 export class FrozenReplicaError extends ReplicaError {
-  constructor() {
+  /** Resolves if the replica responds after all. */
+  readonly outcome: Promise<Minted | ReplicaError>;
+
+  constructor(outcome: Promise<Minted | ReplicaError>) {
     super('TIMEOUT', 'stopped responding during the write', true);
+    this.outcome = outcome;
   }
 }
 
@@ -90,34 +94,41 @@ async function waitUnlessFrozen(
     if (checkAtMs >= deadlineMs) return withDeadline(clock, outcome, deadlineMs);
     const result =
       (await withDeadline(clock, outcome, checkAtMs)) ??
-      (await Promise.race([outcome, detectFreeze(deps, key, args)]));
+      (await Promise.race([outcome, isFrozen(deps, key, args)]));
+    if (result === true) return new FrozenReplicaError(outcome);
     if (result) return result;
   }
 }
 
 /**
- * Returns an error if the replica completes no write while the others could satisfy the plan. Probing them rules out a
+ * Reports whether the replica completes no write while the others could satisfy the plan. Probing them rules out a
  * stall of the gateway or of its network.
  */
-async function detectFreeze(
+async function isFrozen(
   { clock, mintMs }: Deps,
   key: PlacedKey,
-  { target, plan }: MintAttempt,
-): Promise<FrozenReplicaError | undefined> {
+  { target, plan, change }: MintAttempt,
+): Promise<boolean> {
   const isSilent = ({ replica }: Target): boolean =>
     replica.statsFor('write').silentForMs(clock.monotonicMs()) >= mintMs;
   const others = targetsFor(plan, key.targets).filter((other) => !isSilent(other));
-  if (!isSilent(target) || others.length < plan.need) return undefined;
+  if (!isSilent(target) || others.length < plan.need) return false;
+  const probe = ({ replica }: Target) =>
+    replica.readDigests([key.ref], { deadlineMs: plan.deadlineMs });
+  const sinceMs = clock.monotonicMs();
+  if (!change.retryable) probe(target).catch(() => undefined);
   const { verdict } = await scatter(others, {
     clock,
     plan,
     initialCalls: others.length,
-    call: ({ replica }) => replica.readDigests([key.ref], { deadlineMs: plan.deadlineMs }),
+    call: probe,
   });
-  if (verdict !== 'met') return undefined;
+  if (verdict !== 'met') return false;
   // After a stall that all replicas shared, this one's response may be the last to arrive.
   await clock.sleep(retryDelayMs);
-  return isSilent(target) ? new FrozenReplicaError() : undefined;
+  // If it still serves reads, the writes of all replicas may be waiting, and a write that cannot move should wait too.
+  if (!change.retryable && target.replica.hasRespondedSince(sinceMs)) return false;
+  return isSilent(target);
 }
 
 /**

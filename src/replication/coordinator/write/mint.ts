@@ -11,7 +11,7 @@ import {
   DeadlinePassedError,
   UniqueIndexFenceError,
 } from '../../replica/replica.ts';
-import { withTimeout } from '../../../base/runtime/deadline.ts';
+import { withTimeout, withDeadline } from '../../../base/runtime/deadline.ts';
 import type { Cell } from '../../causality/cell.ts';
 import type { Deps } from '../deps.ts';
 import {
@@ -23,7 +23,7 @@ import {
 } from '../errors.ts';
 import { sortByHealth } from '../health-order.ts';
 import { probeHedge } from '../hedging.ts';
-import { withStaleCause } from '../topology-retry.ts';
+import { withStaleCause, hasStaleTopology } from '../topology-retry.ts';
 import { FrozenReplicaError, mintAt } from './mint-at.ts';
 import type { Change } from './change.ts';
 import {
@@ -66,44 +66,86 @@ const recheckMs = 50;
 export async function mintOnAnyReplica(
   deps: Deps,
   key: PlacedKey,
-  { plan, change }: MintRequest,
+  request: MintRequest,
 ): Promise<{ minted: Minted; attempts: Attempt<unknown>[] }> {
-  const { clock, metrics } = deps;
   const tried = new Map<Target, Attempt<unknown>>();
-  let uncertain = false;
-  const createError = (): StoreError =>
-    mintError(key, { plan, change, attempts: [...tried.values()], uncertain });
+  const minted =
+    (await mintInTurn(deps, key, request, tried)) ??
+    (await mintAfterThaw(deps, key, request, tried));
+  const attempts = [...tried.values()];
+  if (minted) return { minted, attempts };
+  throw mintError(key, { ...request, attempts, uncertain: attempts.some(mayHaveMinted) });
+}
+
+function mayHaveMinted(attempt: Attempt<unknown> | undefined): boolean {
+  return attempt?.error?.maybeApplied === true;
+}
+
+/** Tries one replica after another, and records each in `tried`. */
+async function mintInTurn(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, change }: MintRequest,
+  tried: Map<Target, Attempt<unknown>>,
+): Promise<Minted | undefined> {
+  const { clock, metrics } = deps;
+  const onRefusal = (error: unknown): ReplicaError => {
+    // This replica's refusal says nothing about the attempt on a frozen one.
+    if (tried.values().some(mayHaveMinted))
+      return new ReplicaError('REFUSED', 'could not repeat the write', false);
+    throw toClientError(error, key, change);
+  };
   for (let shouldRetry = true; shouldRetry;) {
     shouldRetry = false;
     const { targets, guess } = await responsiveFirst(deps, key, plan);
     const request = { plan, change: guess ? { ...change, guess } : change };
-    for (const target of targets) {
+    for (const target of targets.filter((one) => !mayHaveMinted(tried.get(one)))) {
       const startedMs = clock.monotonicMs();
-      if (startedMs >= plan.deadlineMs) throw createError();
+      if (startedMs >= plan.deadlineMs) return undefined;
       const attempt: Attempt<unknown> = { ...createAttempt(target), status: 'PENDING', startedMs };
       tried.set(target, attempt);
-      const result = await mintWithRetries(deps, key, { target, ...request }).catch(
-        (error: unknown) => {
-          // This replica's refusal says nothing about the attempt on a frozen one.
-          throw uncertain ? createError() : toClientError(error, key, change);
-        },
-      );
+      const result = await mintWithRetries(deps, key, { target, ...request }).catch(onRefusal);
       attempt.elapsedMs = clock.monotonicMs() - startedMs;
-      if (result instanceof ReplicaError) {
-        Object.assign(attempt, { status: result.fault, error: result });
-        uncertain ||= result.maybeApplied;
-        const isFrozen = result instanceof FrozenReplicaError;
-        if (isFrozen) metrics.writePaths.inc({ path: change.retryable ? 'failover' : 'abandoned' });
-        if (result.maybeApplied && !(isFrozen && change.retryable)) throw createError();
-        shouldRetry ||= isLate(result);
-        continue;
+      if (!(result instanceof ReplicaError)) {
+        attempt.status = 'OK';
+        return result;
       }
-      attempt.status = 'OK';
-      return { minted: result, attempts: [...tried.values()] };
+      Object.assign(attempt, { status: result.fault, error: result });
+      const isFrozen = result instanceof FrozenReplicaError;
+      if (isFrozen) metrics.writePaths.inc({ path: change.retryable ? 'failover' : 'abandoned' });
+      if (result.maybeApplied && !(isFrozen && change.retryable)) return undefined;
+      shouldRetry ||= isLate(result) && !isFrozen;
     }
     if (shouldRetry) await waitForReplicas(deps, key, plan);
   }
-  throw createError();
+  return undefined;
+}
+
+/** If no other replica could take a write over, the frozen one is its last chance. */
+async function mintAfterThaw(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, change }: MintRequest,
+  tried: Map<Target, Attempt<unknown>>,
+): Promise<Minted | undefined> {
+  const attempts = [...tried.values()];
+  const attempt = attempts.find(mayHaveMinted);
+  if (
+    !change.retryable ||
+    !(attempt?.error instanceof FrozenReplicaError) ||
+    hasStaleTopology(attempts)
+  )
+    return undefined;
+  const result = await withDeadline(deps.clock, attempt.error.outcome, plan.deadlineMs).catch(
+    () => undefined,
+  );
+  if (!result) return undefined;
+  if (result instanceof ReplicaError) {
+    attempt.error = result;
+    return mintInTurn(deps, key, { plan, change }, tried);
+  }
+  Object.assign(attempt, { status: 'OK', error: undefined });
+  return result;
 }
 
 /**
@@ -219,13 +261,14 @@ function mintError(
   const targets = plan.sloppy ? [...key.targets, ...key.fallbacks] : key.targets;
   const all = targets.map((target) => tried.get(target) ?? createAttempt(target));
   if (uncertain) {
-    return writeUncertain(all, {
+    const error = writeUncertain(all, {
       verdict: 'late',
       required: plan.need,
       acknowledged: 0,
       writeId: change.writeId,
       keyspace: key.keyspace,
     });
+    return change.retryable ? withStaleCause(error, all) : error;
   }
   return listFenceError(key.keyspace, all) ?? withStaleCause(notAppliedError(key, plan, all), all);
 }

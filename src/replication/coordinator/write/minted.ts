@@ -1,9 +1,10 @@
-import type { Cell } from '../../causality/cell.ts';
+import { type Cell, latestUs } from '../../causality/cell.ts';
 import { keepSiblings } from '../../causality/convergence.ts';
 import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
 import { absentCell, type CellRef, type Replica } from '../../replica/replica.ts';
 import type { PendingDeletion } from '../../repair/retirement/deletion-marker.ts';
 import type { CachedCell } from './cell-cache.ts';
+import { expiredRecords } from '../../causality/record-retention.ts';
 
 /** The result of one swap, shared by all changes in its batch. */
 export interface Minted {
@@ -24,9 +25,13 @@ export function createMinted(args: {
 }): Minted {
   const { cell, previous } = args;
   const forwards = new Map<string, { untilMs: number; outcome: Promise<JoinOutcome> }>();
+  const hasExpired =
+    cell.outcomes && expiredRecords(cell.outcomes, latestUs(cell.context)).length > 0;
   // `cell` descends from `previous`. Sending the same object to every replica reuses its encoding and digest.
   const join = (stored: Cell, sent: Cell): Cell =>
-    stored === previous.cell && sent === cell ? cell : keepSiblings.join(stored, sent);
+    stored === previous.cell && sent === cell && !hasExpired
+      ? cell
+      : keepSiblings.join(stored, sent);
   const convergence = { ...keepSiblings, join };
   return {
     cell,
