@@ -4,6 +4,7 @@ import { emptyCell, seenOf, write, type Cell } from '../../src/replication/causa
 import { createLwwCell } from '../../src/replication/causality/convergence.ts';
 import { deletedAtMs } from '../../src/replication/causality/deleted-at.ts';
 import { PI } from '../../src/replication/causality/dot.ts';
+import { createConfirmation } from '../../src/replication/causality/record-retention.ts';
 import { tokenOf } from '../../src/replication/placement/token.ts';
 import {
   bucketOf,
@@ -127,6 +128,44 @@ describe.each([
   ])('match the reference implementation, by %s', async (_, bucketing) => {
     const cells = await some(40);
     expect(await buckets(bucketing)).toEqual(expected(cells, bucketing));
+  });
+
+  const atUs = 1.8e15;
+  const record = { fingerprint: 'f', applied: true, atUs };
+  const attempts = ['a', 'b'].map((actor) => [actor, atUs]);
+
+  test.each([
+    ['a consensus write', { ...record, ballot: 1 }, true],
+    ['one attempt', { ...record, edited: attempts.slice(1) }, true],
+    ['a later write', { ...record, atUs: atUs + 1 }, false],
+    ['two attempts', { ...record, minted: attempts }, false],
+    ['a fence', { ...record, settlement: { stage: 'fenced' } }, false],
+  ])('report whether the record of %s can be trimmed', async (_name, outcome, isDue) => {
+    const outcomes = new Map([
+      ['a', outcome],
+      ['confirmed', createConfirmation(atUs)],
+    ]);
+    await Promise.all([put('plain'), put('k', { ...next(emptyCell), outcomes })]);
+    const request = { tenant: 't', storageName, tokens: fullRing, bucketing: { arcs: 1 } };
+    const buckets = await replica.bucketDigests({ ...request, recordsUpToUs: atUs }, inTime());
+    expect(buckets.get(0).trimmable).toEqual(isDue ? [tokenOf('k')] : undefined);
+    const survey = { limit: 1_000, maxRows: 10, recordsUpToUs: atUs };
+    const summaries = await replica.summarizeKeyspaces(survey, inTime());
+    const { isTrimmable = false } = summaries.find((one) => one.storageName === storageName);
+    expect(isTrimmable).toBe(isDue);
+  });
+
+  test('follow a trim, which needs the expected digest', async () => {
+    const cell = next(emptyCell);
+    const stored = await put('k', { ...cell, outcomes: new Map([['a', record]]) });
+    const trim = (digest) =>
+      replica.trimRecords(ref('k'), { expected: digest, next: cell }, inTime());
+    expect([await trim(1n), await trim(digestOf(stored))]).toEqual([false, true]);
+    expect(await replica.read(ref('k'), inTime())).toEqual({
+      cell,
+      digest: digestOf(cell),
+      promised: 0,
+    });
   });
 
   test('cover only the requested scope', async () => {

@@ -504,6 +504,19 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
       expect((await read('collected')).digest).toBe(0n);
     });
 
+    test('does not lose a row to the trimming of its records', async () => {
+      const trimmed = next();
+      const outcomes = new Map([['w', { fingerprint: 'f', applied: true, atUs: 1 }]]);
+      const cell = { ...trimmed, outcomes };
+      await replica.swap(ref('a'), { expected: 0n, next: cell }, inTime());
+      const trim = () =>
+        replica.trimRecords(ref('a'), { expected: digestOf(cell), next: trimmed }, inTime());
+      await install(1);
+      await trim();
+      await writeTerms({ rows: [rowOf('a', cell, '1:x')] });
+      expect([await trim(), await entries()]).toEqual([true, ['1:x a']]);
+    });
+
     test('writes nothing unless the incarnation, catalog and position are as expected', async () => {
       const rows = [rowOf('a', await put('a'), '1:x')];
       expect(await writeTerms({ rows })).toBe(false);

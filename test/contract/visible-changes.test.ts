@@ -85,6 +85,15 @@ async function collect(options) {
   expect(await replica.collect(ref(), digest, { ...inTime(), ...options })).toBe(true);
 }
 
+const outcomes = new Map([['w', { fingerprint: 'f', applied: true, atUs: 1 }]]);
+const putWithRecord = () => swap((cell) => ({ ...versionAfter(cell), outcomes }));
+
+async function trimRecords() {
+  const { cell, digest: expected } = await read();
+  const next = { siblings: cell.siblings, context: cell.context };
+  expect(await replica.trimRecords(ref(), { expected, next }, inTime())).toBe(true);
+}
+
 async function copyOut() {
   await put();
   copied = await replica.copyOut({ ...keyspace, tokens: fullRing, limit: 1, bytes: 1 }, inTime());
@@ -141,6 +150,9 @@ const reasons = {
     expect(digestsOf(after)).not.toEqual(digestsOf(before));
     expect([valuesOf(before), valuesOf(after)]).toEqual([[], []]);
   },
+  'changes no version'({ before, after, changes }) {
+    expect([valuesOf(after), changes]).toEqual([valuesOf(before), []]);
+  },
   // Reads count the replica for this key only in other epochs, and a span of the log never continues across epochs.
   async 'belongs to one epoch'({ position }, call) {
     await replica.raiseFence(epoch + 1, inTime());
@@ -189,6 +201,7 @@ const writes = [
   ['retire', 'a deletion', 'changes no value', remove, retire],
   ['collect', 'a tombstone', 'changes no value', remove, collect],
   ['collect', 'a handover', 'belongs to one epoch', put, () => collect({ isHandedOver: true })],
+  ['trimRecords', 'an expired record', 'changes no version', putWithRecord, trimRecords],
   ['copyIn', 'a fill', 'belongs to one epoch', copyOut, copyIn],
   ['deleteKeyspace', 'a drop', 'ends a generation', put, dropKeyspace],
 ];
@@ -214,7 +227,7 @@ const clauses = {
   'retirement-statements.ts': ['retire'],
   'row-copy-statements.ts': ['copyIn'],
   'statements.ts': ['deleteKeyspace'],
-  'tombstone-statements.ts': ['collect', 'collect'],
+  'tombstone-statements.ts': ['collect', 'collect', 'trimRecords'],
   'write-statements.ts': ['swap', 'swap', 'keepNewest', 'keepNewest', 'prepare'],
   // It ran once, on empty rows, before any gateway had a cache.
   '0014_retired_cells.sql': ['migration'],

@@ -52,6 +52,7 @@ import { bank, bankBackups } from './workloads/transactions/bank.ts';
 import { listAppend } from './workloads/transactions/list-append.ts';
 import { uniqueBuild } from './workloads/transactions/unique-build.ts';
 import { uniqueNames, uniqueNamesBackups } from './workloads/transactions/unique-names.ts';
+import { trimmed } from './workloads/trimmed.ts';
 import { userWrites } from './workloads/user-writes/user-writes.ts';
 import { validatedReads } from './workloads/validated-reads/validated-reads.ts';
 
@@ -65,6 +66,7 @@ export const scenarios: readonly Scenario[] = [
   retriedLate,
   failover,
   failoverMerging,
+  trimmed,
   quorumDisks,
   quorumStandbys,
   handoff,
@@ -125,6 +127,7 @@ export const scenarios: readonly Scenario[] = [
   ),
   ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
   moving(indexes, { slowness: 2 }),
+  moving(trimmed, { slowness: 1 }),
   singleMoving,
   stallsMoving,
   regionsMoving,

@@ -55,6 +55,7 @@ export type CallName =
   | 'gone'
   | 'intents'
   | 'collect'
+  | 'trim'
   | 'ledger'
   | 'retire'
   | 'fence'
@@ -245,6 +246,8 @@ export class FaultyReplica implements Replica {
   collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
     return this.#act('collect', ref.key, options, () => this.inner.collect(ref, expected, options));
   }
+  trimRecords: Replica['trimRecords'] = (ref, request, options) =>
+    this.#act('trim', ref.key, options, () => this.inner.trimRecords(ref, request, options));
   listDeadCells(request: DeadCellRequest, options: CallOptions): Promise<readonly DeadCell[]> {
     return this.#act('gone', undefined, options, () => this.inner.listDeadCells(request));
   }

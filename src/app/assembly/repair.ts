@@ -13,6 +13,7 @@ import { installCatalogs } from '../../data/service/unique/install-catalogs.ts';
 import { maxCreationAgeMs } from '../../data/service/write/generated-ids.ts';
 import { marksChosenVersions } from '../../data/service/write/route.ts';
 import { AntiEntropy } from '../../replication/repair/anti-entropy/anti-entropy.ts';
+import { RecordTrimmer } from '../../replication/repair/anti-entropy/record-trimmer.ts';
 import type { RepairKeyspace } from '../../replication/repair/anti-entropy/repair-keyspace.ts';
 import { RepairLoop } from '../../replication/repair/anti-entropy/repair-loop.ts';
 import { TombstoneReaper } from '../../replication/repair/anti-entropy/tombstone-reaper.ts';
@@ -62,6 +63,7 @@ export interface RepairDeps {
 export interface AssembledRepair {
   readonly antiEntropy: AntiEntropy;
   readonly reaper: TombstoneReaper;
+  readonly trimmer: RecordTrimmer;
   readonly loop: RepairLoop;
   readonly retirer: Retirer;
   keyspaces(overrides?: PlanOverrides): Promise<readonly RepairKeyspace[]>;
@@ -109,6 +111,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
   });
   const antiEntropy = new AntiEntropy({ clock, log, metrics, keyspaces });
   const recordGuard = new RecordGuard(deps);
+  const isHinted = (ref: CellRef) => hasHint(cluster, ref, deadlineIn(clock, hintCheckTimeoutMs));
   const reaper = new TombstoneReaper({
     clock,
     metrics,
@@ -119,7 +122,15 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
       cluster.replica(id)?.state === 'UP' && !isMoving(cluster.topology, keyspace),
     isNeeded: async (ref) =>
       (await recordGuard.isNeeded(ref)) || (await deps.purgeGuard?.isNeeded(ref)) === true,
-    hasHint: (ref) => hasHint(cluster, ref, deadlineIn(clock, hintCheckTimeoutMs)),
+    hasHint: isHinted,
+  });
+  const trimmer = new RecordTrimmer({
+    clock,
+    log,
+    metrics,
+    hasHint: isHinted,
+    isStable: (keyspace) =>
+      cluster.members.every(({ votes }) => votes) && !isMoving(cluster.topology, keyspace),
   });
   const everyMs = settings.antiEntropyEveryMs;
   const loop = new RepairLoop({
@@ -130,6 +141,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     members: () => cluster.members,
     antiEntropy,
     reaper,
+    trimmer,
     keyspaces: keyspacesOrMirrored,
     owner,
     everyMs,
@@ -142,6 +154,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
   return {
     antiEntropy,
     reaper,
+    trimmer,
     loop,
     retirer,
     keyspaces,

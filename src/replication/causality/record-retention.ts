@@ -6,14 +6,14 @@ import { attemptsOf, isIdempotencyRecord, type OutcomeRecord, type Outcomes } fr
  *
  * Retries need a record only for a limited time. But it also identifies a duplicate attempt on an unreachable replica,
  * however late that replica returns. A record therefore expires only after it is *confirmed*: all primaries held it,
- * and their attempts were merged.
+ * and their attempts were merged. Writes confirm the records of a busy key, and the `RecordTrimmer` removes all others.
  *
  * Regions that are cut off from each other can both acknowledge an attempt. No limit therefore evicts a `regional`
  * record until it is *shared*: a majority in each region held it. Gateways bound their number by refusing writes.
  */
 
 /** Retries are guaranteed for 10 minutes; the rest allows for clock skew. */
-const retentionUs = 15 * 60 * 1_000_000;
+export const retentionUs = 15 * 60 * 1_000_000;
 
 /** The number of recent idempotency records that each key retains. */
 export const maxOutcomes = 1_000;
@@ -71,6 +71,28 @@ export function expiredRecords(outcomes: Outcomes, latestUs: number): readonly s
   return expired.filter((id) => !protectedIds.has(id));
 }
 
+/**
+ * Returns the cell without its idempotency records up to `upToUs`, or the cell itself if it has none. Records with
+ * several attempts stay, so readers see no difference. Confirmations go with the last record.
+ *
+ * The result may be stored only if those writes have no undiscovered attempt.
+ */
+export function withoutRecordsUpTo<C extends { readonly outcomes?: Outcomes }>(
+  cell: C,
+  upToUs: number,
+): C | Omit<C, 'outcomes'> {
+  const { outcomes, ...rest } = cell;
+  // Must match `hasRecordUpTo` in replica/postgres/statements/digest-statements.ts.
+  const others = [...(outcomes ?? [])].filter(
+    ([, record]) =>
+      record.atUs > upToUs || !isIdempotencyRecord(record) || attemptsOf(record).length > 1,
+  );
+  if (others.length === (outcomes?.size ?? 0)) return cell;
+  const hasRecords = others.some(([, record]) => isIdempotencyRecord(record));
+  const kept = hasRecords ? others : others.filter(([id]) => !isConfirmation(id));
+  return kept.length > 0 ? { ...cell, outcomes: new Map(kept) } : rest;
+}
+
 /** Returns the dots of writes that have, or may have, a duplicate attempt. */
 export function protectedAttempts(outcomes: Outcomes | undefined): readonly Dot[] {
   if (!outcomes) return [];
@@ -101,13 +123,11 @@ export function isSharingDue(outcomes: Outcomes, untilUs: number): boolean {
   );
 }
 
-/** Reports whether the unconfirmed records up to `untilUs` are numerous or old enough to confirm. */
+/** Reports whether the unconfirmed records up to `untilUs` are numerous enough to confirm. */
 export function isConfirmationDue(outcomes: Outcomes, untilUs: number): boolean {
+  if (outcomes.size < confirmThreshold) return false;
   const candidates = unconfirmedRecords(outcomes).filter(([, { atUs }]) => atUs <= untilUs);
-  return (
-    candidates.length >= confirmThreshold ||
-    candidates.some(([, { atUs }]) => atUs <= untilUs - retentionUs)
-  );
+  return candidates.length >= confirmThreshold;
 }
 
 /** Returns how long a new idempotent write must wait to avoid evicting a record younger than `minRecordAgeUs`, or 0. */

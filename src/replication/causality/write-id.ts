@@ -43,6 +43,10 @@ function hex(number: number, digits: number): string {
   return number.toString(16).padStart(digits, '0');
 }
 
+export function isRetryableId(writeId: string): boolean {
+  return writeId.startsWith(retryablePrefix);
+}
+
 /** Returns the ID of a write with an idempotency key. */
 export function retryableId(name: string): string {
   return `${retryablePrefix}${name}`;
@@ -114,7 +118,7 @@ export function parseWriteName(text: string): WriteName {
   }
   const attempt = parseTransactionWriteId(writeId);
   if (attempt) return { writeId, sinceUs: attempt.attemptUs, ...suffix };
-  const isRetry = writeId.startsWith(retryablePrefix) && counter !== undefined;
+  const isRetry = isRetryableId(writeId) && counter !== undefined;
   return { writeId, sinceUs: isRetry ? Math.max(0, counter - retryWindowUs) : 0, ...suffix };
 }
 

@@ -301,9 +301,10 @@ function withVersion(
   // All writes of one round share the same base, and only the last is stored.
   const isFromThisRound = before?.dot.counter === ballot && !isSameVersion(before, base.register);
   const inherited = isFromThisRound ? (before.replaces ?? []) : stillToReplace(seenOf(state), base);
+  // A retry whose record has expired has the ID of the version that it replaces, and must not hide itself.
   const replaces = distinctIds(
     seen.writeIds.length === 0 ? inherited : inherited.concat(stillToReplace(seen, base)),
-  );
+  ).filter((id) => id !== version.writeId);
   const overtook = overtookIn(state, { ballot, base });
   const register: Sibling = {
     ...version,

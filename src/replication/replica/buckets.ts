@@ -70,6 +70,8 @@ export interface BucketDigest {
   /** The XOR of the rows' leaves. */
   readonly digest: bigint;
   readonly count: number;
+  /** The tokens of the rows that `BucketRequest.recordsUpToUs` selects, if any. A long list may be cut short. */
+  readonly trimmable?: readonly Token[];
 }
 
 export const emptyBucket: BucketDigest = { digest: 0n, count: 0 };

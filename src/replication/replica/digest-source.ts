@@ -1,3 +1,4 @@
+import type { Cell } from '../causality/cell.ts';
 import type { BucketDigest, Bucketing, TokenRange } from './buckets.ts';
 import type { CallOptions, CellRef } from './cell-ref.ts';
 
@@ -32,6 +33,8 @@ export interface SummaryRequest {
   readonly limit: number;
   /** The most rows to summarize in one keyspace, including absent ones. */
   readonly maxRows: number;
+  /** See `BucketRequest`. */
+  readonly recordsUpToUs?: number | undefined;
 }
 
 export interface KeyspaceSummary {
@@ -45,6 +48,8 @@ export interface KeyspaceSummary {
   readonly rows: number;
   /** The earliest time, in Unix ms, from which a cell holds only deleted or expired versions. */
   readonly deadSinceMs: number | undefined;
+  /** Set if `recordsUpToUs` selects a cell. */
+  readonly isTrimmable?: true;
 }
 
 /** Selects the rows that satisfy all of the given conditions. */
@@ -59,6 +64,8 @@ export interface DigestScope {
 export interface BucketRequest extends DigestScope {
   readonly tokens: TokenRange;
   readonly bucketing: Bucketing;
+  /** Also reports the cells that `withoutRecordsUpTo` would change for this time. */
+  readonly recordsUpToUs?: number | undefined;
 }
 
 export interface KeyRequest extends DigestScope {
@@ -85,6 +92,20 @@ export interface TombstoneStore {
    * preserved. Nothing is written to the change log, because reads see no difference.
    */
   collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean>;
+  /**
+   * Replaces the cell's outcome records and digest, and returns whether it did. The rest of the row stays as it is, and
+   * nothing is written to the change log.
+   *
+   * It does nothing during a backfill of the keyspace, which assumes that a row with a new digest has its terms.
+   */
+  trimRecords(ref: CellRef, request: RecordTrim, options: CallOptions): Promise<boolean>;
+}
+
+export interface RecordTrim {
+  /** The digest that the row must still have. */
+  readonly expected: bigint;
+  /** The stored cell with fewer records. */
+  readonly next: Cell;
 }
 
 export interface CollectOptions extends CallOptions {

@@ -152,11 +152,12 @@ describe('a change of a document whose first attempt is on a replica that was cu
   });
 });
 
-test('records expire once all replicas are known to hold them', async () => {
+test('the records of a busy key expire once all replicas are known to hold them', async () => {
   const key = await open('SIBLINGS');
-  for (const name of ['a', 'b', 'c']) await key.bench.run(key.put(1, { idempotencyKey: name }));
+  for (let n = 0; n < 100; n += 1)
+    await key.bench.run(key.put(1, { idempotencyKey: `${n}`, overwrite: true }));
   await key.bench.quiet();
-  expect(key.records()).toEqual([3, 3, 3]);
+  expect(key.records()).toEqual([100, 100, 100]);
   key.skip(20 * minute);
   await key.get('ALL');
   await key.bench.run(key.put(2));

@@ -163,6 +163,21 @@ describe('resolveWrite', () => {
     expect(await converge()).toEqual(['a']);
   });
 
+  test('does not deny an acknowledged retry that lost on arrival, after its record is trimmed', async () => {
+    const world = await withUncertainWrite();
+    const { bench, eu, converge, writeId } = world;
+    const ahead = (ms) => bench.createGateway('eu', { clock: bench.clock.ahead(ms) });
+    const later = { ...at, value: '"later"' };
+    await bench.run(ahead(11 * 60_000).store.put(me, later, { level: 'ALL' }));
+    await eu.put('a', once);
+    expect(await converge()).toEqual(['later']);
+    const { repair, store } = ahead(30 * 60_000);
+    await bench.clock.advance(3_000);
+    await bench.run(repair.loop.round());
+    expect((await storedIn(world, 'eu-1')).outcomes).toBeUndefined();
+    expect(await bench.run(store.resolveWrite(me, { ...at, writeId }, {}))).toBe('SUPERSEDED');
+  });
+
   test('never raises an old value above a write that only one region has', async () => {
     const { bench, eu, converge, writeId } = await withUncertainWrite();
     bench.replica('us-1').fate = (call) => (call === 'prepare' ? 'refuse' : undefined);

@@ -1,10 +1,12 @@
 import type { Cell } from '../../../src/replication/causality/cell.ts';
+import { withoutRecordsUpTo } from '../../../src/replication/causality/record-retention.ts';
 import type {
   CallOptions,
   CellRef,
+  Replica,
   SwapRequest,
 } from '../../../src/replication/replica/replica.ts';
-import { attemptReturns } from '../scripts/retries.ts';
+import { attemptReturns, attemptReturnsToIdleKey } from '../scripts/retries.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { PassingLink } from './links.ts';
@@ -38,7 +40,47 @@ function withIdPerAttempt(cell: Cell): Cell {
   return { siblings, context: cell.context };
 }
 
+function trimmingUpTo(timeOf: (expiredUs: number) => number): Defects {
+  return {
+    store({ store, repair: { trimmer } }) {
+      const expired = trimmer.expiredUpToUs.bind(trimmer);
+      trimmer.expiredUpToUs = () => timeOf(expired());
+      return store;
+    },
+  };
+}
+
+/** Trims a key on each replica that a survey reaches. */
+class UnconfirmedTrimLink extends PassingLink {
+  override summarizeKeyspaces: Replica['summarizeKeyspaces'] = async (request, options) => {
+    const ref = { tenant: 't', storageName: 'values', key: 'k' };
+    const { cell, digest: expected } = await this.inner.read(ref, options);
+    const next = withoutRecordsUpTo(cell, request.recordsUpToUs ?? 0);
+    if (next !== cell) await this.inner.trimRecords(ref, { expected, next }, options);
+    return this.inner.summarizeKeyspaces(request, options);
+  };
+}
+
 export const attemptControls: readonly Control[] = [
+  {
+    name: 'idempotency records are trimmed after five minutes',
+    scenario: 'trimmed',
+    violation: /after a retry/,
+    defects: () => trimmingUpTo((expiredUs) => expiredUs + 10 * 60e6),
+  },
+  {
+    name: 'idempotency records are trimmed while a primary is unreachable',
+    scenario: 'trimmed',
+    script: attemptReturnsToIdleKey,
+    violation: /is back/,
+    defects: () => ({ link: (link) => new UnconfirmedTrimLink(link) }),
+  },
+  {
+    name: 'idempotency records are never trimmed',
+    scenario: 'trimmed',
+    violation: /keeps an expired record/,
+    defects: () => trimmingUpTo(() => 0),
+  },
   {
     name: 'the record of a write does not tell of its attempts',
     scenario: 'retried',

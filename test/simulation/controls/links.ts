@@ -152,6 +152,7 @@ export class PassingLink implements Replica {
   collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
     return this.inner.collect(ref, expected, options);
   }
+  trimRecords: Replica['trimRecords'] = (...args) => this.inner.trimRecords(...args);
   claimRepair(claim: RepairClaim, options: CallOptions): Promise<number | undefined> {
     return this.inner.claimRepair(claim, options);
   }

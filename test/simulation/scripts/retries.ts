@@ -1,5 +1,6 @@
 /** Orders of events in which a retry misses the first attempt. See docs/internals/unknown-outcomes.md. */
 import { activities, letTimePass, retryAfterDeletion } from '../workloads/retried-late.ts';
+import { skipNineMinutes } from '../workloads/trimmed.ts';
 import { Writer } from '../workloads/writer.ts';
 import { strand } from './resolving.ts';
 import type { Script } from './stage.ts';
@@ -35,4 +36,15 @@ export const repairBeforeRetry: Script = (stage) => {
   stage.hold({ call: 'putHint' });
   stage.hold({ from: 'g1', to: stage.replicasOf('values', 'k')[2], call: 'swap', key: 'k' });
   return retryAfterDeletion(stage.world);
+};
+
+/** The first attempt returns after its key has been idle for longer than a record lasts. */
+export const attemptReturnsToIdleKey: Script = async (stage) => {
+  const writer = new Writer(stage.world);
+  const hints = stage.hold({ call: 'putHint' });
+  const { at, run } = activities.at(-1)!;
+  const { reconnectA } = await strand(stage, at, () => run(writer, 0));
+  for (let skips = 0; skips < 8; skips += 1) await skipNineMinutes(stage.world);
+  hints.lose();
+  reconnectA();
 };

@@ -285,6 +285,10 @@ export class Link implements Replica {
       act,
     });
   }
+  trimRecords: Replica['trimRecords'] = (ref, request, { deadlineMs }) => {
+    const act = (to: Replica, options: CallOptions) => to.trimRecords(ref, request, options);
+    return this.#send({ name: 'trim', key: ref.key, deadlineMs, writes: true, lane: 'hints', act });
+  };
   listDeadCells(
     request: DeadCellRequest,
     { deadlineMs }: CallOptions,

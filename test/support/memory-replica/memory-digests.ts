@@ -1,6 +1,7 @@
 import { ballotOf, emptyCell, registerOf } from '../../../src/replication/causality/cell.ts';
 import { digestOf, storedBytes } from '../../../src/replication/causality/cell-codec.ts';
 import { deletedAtMs } from '../../../src/replication/causality/deleted-at.ts';
+import { withoutRecordsUpTo } from '../../../src/replication/causality/record-retention.ts';
 import { compareKeys } from '../../../src/replication/placement/key-order.ts';
 import { RING_SIZE, tokenOf } from '../../../src/replication/placement/token.ts';
 import {
@@ -38,9 +39,16 @@ export function computeBucketDigests(
     if (!isInScope(row, request) || !isInRanges([request.tokens], ref.key)) continue;
     const bucket = bucketOf(request.bucketing, ref.key);
     const before = buckets.get(bucket) ?? emptyBucket;
-    buckets.set(bucket, withRow(before, ref.key, digestOf(cell)));
+    const due = isTrimmable(row, request.recordsUpToUs) && {
+      trimmable: [...(before.trimmable ?? []), tokenOf(ref.key)],
+    };
+    buckets.set(bucket, { ...before, ...withRow(before, ref.key, digestOf(cell)), ...due });
   }
   return buckets;
+}
+
+function isTrimmable({ cell }: MemoryRow, upToUs: number | undefined): boolean {
+  return upToUs !== undefined && withoutRecordsUpTo(cell, upToUs) !== cell;
 }
 
 /** Implements `DigestSource.keyDigests`. */
@@ -82,7 +90,7 @@ export function sampleRows(
 /** Implements `DigestSource.summarizeKeyspaces`. */
 export function summarizeRows(
   rows: Iterable<MemoryRow>,
-  { after, limit, maxRows }: SummaryRequest,
+  { after, limit, maxRows, recordsUpToUs }: SummaryRequest,
 ): readonly KeyspaceSummary[] {
   const nameOf = ({ tenant, storageName }: Omit<CellRef, 'key'>) => `${tenant}\0${storageName}`;
   return [...Map.groupBy(rows, ({ ref }) => nameOf(ref))]
@@ -96,7 +104,10 @@ export function summarizeRows(
       const ends = present.flatMap(({ cell }) => deletedAtMs(cell) ?? []);
       const deadSinceMs = ends.length > 0 ? Math.min(...ends) : undefined;
       const digest = held.length > maxRows ? undefined : digests.join('\0');
-      return { tenant, storageName, digest, rows: present.length, deadSinceMs };
+      const due = held.some((row) => isTrimmable(row, recordsUpToUs)) && {
+        isTrimmable: true as const,
+      };
+      return { tenant, storageName, digest, rows: present.length, deadSinceMs, ...due };
     });
 }
 

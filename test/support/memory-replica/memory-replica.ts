@@ -324,6 +324,17 @@ export class MemoryReplica implements Replica {
     return purgeRow(this.#rows, ref, expected, options);
   }
 
+  async trimRecords(...[ref, { expected, next }, options]: Parameters<Replica['trimRecords']>) {
+    if (this.barriers.isHeld) await this.barriers.lifted();
+    this.#assertNotFenced(ref);
+    this.#assertBeforeDeadline(options);
+    const row = this.#rows.get(refName(ref));
+    if (!row || stored(row).digest !== expected || this.#indexes.stateOf(ref).backfill)
+      return false;
+    this.#rows.set(refName(ref), { ...row, cell: next });
+    return true;
+  }
+
   async listDeadCells(request: DeadCellRequest): Promise<readonly DeadCell[]> {
     return findDeadCells(this.#rows.values(), request);
   }

@@ -1,5 +1,5 @@
 import type { Cell } from '../../causality/cell.ts';
-import { parseRetryableId, type WriteName } from '../../causality/write-id.ts';
+import { isRetryableId, parseRetryableId, type WriteName } from '../../causality/write-id.ts';
 import { majority } from '../../placement/quorum.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { ReplicaError } from '../../replica/replica.ts';
@@ -12,6 +12,9 @@ import { satisfiesGroups } from '../region-quorum.ts';
 import { scatter } from '../scatter.ts';
 import { inEveryRegion } from './every-region.ts';
 import { callAll, uncertainError, type UncertainWrite } from './resolve.ts';
+
+/** The time for which an idempotency record is certain to exist, whatever the clock skew. */
+const retryPeriodUs = 10 * 60 * 1_000_000;
 
 const missingLogs =
   'too few change logs can be read. Call resolveWrite again when more replicas are reachable';
@@ -82,6 +85,7 @@ export async function fenceEveryRegion(
   if (cell.siblings[0]?.writeId === writeId) return undefined;
   // An attempt that lost on arrival is in no log, but leaves its idempotency record.
   if (cell.outcomes?.get(id)?.fingerprint === fingerprint) return 'SUPERSEDED';
+  if (mayHaveLostWithoutTrace(cell, name, deps.clock.nowMs())) return 'SUPERSEDED';
   const deadlineMs = (deps.clock.monotonicMs() + plan.deadlineMs) / 2;
   const logs = await callAll(deps, key.epoch > 1 ? name.witnesses : key.targets, {
     deadlineMs,
@@ -98,6 +102,16 @@ export async function fenceEveryRegion(
   const hasAllLogs = key.epoch <= 1 || complete.length === logs.attempts.length;
   if (hasAllLogs && satisfiesGroups(regional.groups, isCleared)) return 'NEVER';
   throw uncertainError(key, name, missingLogs);
+}
+
+/** Reports whether a later write exists, and the record of an attempt that lost to it may have expired. */
+function mayHaveLostWithoutTrace(
+  { siblings: [version] }: Cell,
+  { writeId, stamp }: WriteName,
+  nowMs: number,
+): boolean {
+  if (!stamp || !version || !isRetryableId(writeId)) return false;
+  return version.writtenAtUs > stamp.counter && nowMs * 1_000 > stamp.counter + retryPeriodUs;
 }
 
 function hasLogged({ versions }: LoggedWrites, writeId: string): boolean {

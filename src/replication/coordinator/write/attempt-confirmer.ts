@@ -24,7 +24,7 @@ const timeoutMs = 4_000;
 const marginUs = 1_000_000;
 
 /**
- * Confirms a key's idempotency records in the background so that they can expire (see causality/record-retention).
+ * Confirms a busy key's idempotency records in the background so that they can expire (see causality/record-retention).
  *
  * A replica that holds a record never mints its write again. Once all primaries hold it, their joined state therefore
  * contains every attempt. The confirmation is stored together with that state.

@@ -14,6 +14,7 @@ import {
 } from './compare.ts';
 import { AbandonedPromises } from '../abandoned-promises.ts';
 import type { StaleCopy } from '../identity/stale-copy.ts';
+import type { TrimmableTokens } from './record-trimmer.ts';
 import { repairKey } from './repair-key.ts';
 import {
   allEqual,
@@ -77,6 +78,11 @@ export interface PassOptions extends RepairOptions {
   readonly bystanders?: readonly Replica[] | undefined;
   /** Shared with concurrent passes. Default: limits for this pass alone. */
   readonly limits?: RepairLimits;
+  /** Finds the cells with idempotency records up to `upToUs`. `trim` is called for each segment that had no error. */
+  readonly trimming?: {
+    readonly upToUs: number;
+    readonly trim: (tokens: TrimmableTokens, segment: TokenRange) => Promise<void>;
+  };
   /** Called after each segment with the first unfinished step. Return false to stop the pass. */
   readonly onSegment?: (reached: number, result: RepairSummary) => Promise<boolean>;
 }
@@ -227,6 +233,7 @@ export class AntiEntropy {
     await this.#repairAll(keyspace, differing, options);
     if (!options.forRepair)
       await markVersions(this.#deps, keyspace, { holders: digests.keys(), tokens, callOptions });
+    if (tally.failed === 0) await options.trimming?.trim(trimmableIn(keyspace, digests), tokens);
     if (digests.size === 0) return undefined;
     return Math.max(
       ...[...digests.values()].map((buckets) =>
@@ -244,7 +251,7 @@ export class AntiEntropy {
       primaries: ReadonlyMap<number, readonly Replica[]>;
     },
   ): Promise<ReadonlyMap<Replica, ReadonlyMap<number, BucketDigest>>> {
-    const request = bucketRequest(keyspace, tokens);
+    const request = { ...bucketRequest(keyspace, tokens), recordsUpToUs: options.trimming?.upToUs };
     const replicas = new Set([...options.primaries.values(), options.bystanders ?? []].flat());
     const digests = await Promise.all(
       [...replicas].map(async (replica) => {
@@ -298,4 +305,19 @@ export class AntiEntropy {
   #callOptions({ forRepair, callTimeoutMs = defaultCallTimeoutMs }: RepairOptions): CallOptions {
     return { ...deadlineIn(this.#deps.clock, callTimeoutMs), ...(forRepair ? { forRepair } : {}) };
   }
+}
+
+/** Takes each partition's tokens from its first primary. */
+function trimmableIn(
+  keyspace: RepairKeyspace,
+  digests: ReadonlyMap<Replica, ReadonlyMap<number, BucketDigest>>,
+): TrimmableTokens {
+  return new Map(
+    [...digests].map(([replica, buckets]) => [
+      replica,
+      [...buckets].flatMap(([partition, { trimmable = [] }]) =>
+        keyspace.primariesOf(partition)[0] === replica ? trimmable : [],
+      ),
+    ]),
+  );
 }

@@ -1,3 +1,4 @@
+import { fullRing } from '../../replica/buckets.ts';
 import type { GuardedReplica } from '../../replica/guard/guarded-replica.ts';
 import { jobLease, Lease } from '../../replica/lease.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -6,7 +7,8 @@ import type { Log } from '../../../base/runtime/log.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { Random } from '../../../base/runtime/random.ts';
 import { inSlice } from '../../../base/runtime/time-slices.ts';
-import type { AntiEntropy } from './anti-entropy.ts';
+import type { AntiEntropy, PassOptions } from './anti-entropy.ts';
+import type { RecordTrimmer } from './record-trimmer.ts';
 import { stepCount, type RepairKeyspace } from './repair-keyspace.ts';
 import {
   agreedSummary,
@@ -25,6 +27,7 @@ export interface RepairLoopDeps {
   readonly members: () => readonly GuardedReplica[];
   readonly antiEntropy: AntiEntropy;
   readonly reaper: TombstoneReaper;
+  readonly trimmer: RecordTrimmer;
   readonly keyspaces: () => Promise<readonly RepairKeyspace[]>;
   readonly owner: string;
   /** Interval between passes over a keyspace, cluster-wide. */
@@ -40,10 +43,13 @@ const minLeaseMs = 2_000;
 /** Fraction of time that a pass spends working. */
 const dutyCycle = 0.2;
 const maxPauseMs = 2_000;
+/** The longest time by which trimming delays a pass. Each segment gets its share, so that none is always left out. */
+const maxTrimMs = 600_000;
 
 /**
  * Runs anti-entropy in the background. In each interval, one gateway starts a round: a survey, and a pass over every
- * keyspace that the survey does not settle. Old tombstones are purged after a complete pass without errors.
+ * keyspace that the survey does not settle. A pass also trims expired idempotency records. Old tombstones are purged
+ * after a complete pass without errors.
  *
  * Rounds that outlast the interval overlap, on different gateways. A lease then assigns each keyspace to one of them,
  * and lets a later round resume an interrupted pass.
@@ -71,27 +77,47 @@ export class RepairLoop {
 
   /** Repairs every keyspace that is due and not leased by another gateway. */
   async round(): Promise<void> {
-    const { clock, keyspaces, members, random, log } = this.#deps;
+    const { clock, keyspaces, members, random, log, trimmer } = this.#deps;
     // Shuffle, so that overlapping rounds pick different keyspaces.
     const ranked = (await keyspaces()).map((keyspace) => ({ keyspace, rank: random.next() }));
     const voters = members().filter(({ votes }) => votes);
-    const survey = await takeSurvey(clock, voters, async (workedMs) => {
-      await clock.sleep(Math.min(maxPauseMs, workedMs * (1 / dutyCycle - 1)));
-      return !this.#stopped;
-    });
+    // The survey decides which members are searched, so it must follow every attempt of a write that is trimmed.
+    const upToUs = trimmer.expiredUpToUs();
+    const survey = await takeSurvey(clock, voters, (workedMs) => this.#pause(workedMs), upToUs);
     for (const { keyspace } of ranked.sort((a, b) => a.rank - b.rank)) {
       if (this.#stopped) return;
-      await this.#repairIfDue(keyspace, survey).catch((error: unknown) =>
+      await this.#repairIfDue(keyspace, survey, upToUs).catch((error: unknown) =>
         log.warn({ error, keyspace: keyspace.name }, 'anti-entropy pass failed'),
       );
     }
   }
 
+  /** Returns false if the loop has been stopped. */
+  async #pause(workedMs: number): Promise<boolean> {
+    await this.#deps.clock.sleep(Math.min(maxPauseMs, workedMs * (1 / dutyCycle - 1)));
+    return !this.#stopped;
+  }
+
+  #trimming(keyspace: RepairKeyspace, upToUs: number): NonNullable<PassOptions['trimming']> {
+    const { clock, trimmer } = this.#deps;
+    return {
+      upToUs,
+      trim: (tokens, { from, to }) => {
+        const shareMs = (maxTrimMs * (to - from)) / fullRing.to;
+        const endMs = clock.monotonicMs() + Math.min(shareMs, maxLeaseMs / 2);
+        const proceed = async (workedMs: number) =>
+          (await this.#pause(workedMs)) && clock.monotonicMs() < endMs;
+        return trimmer.trim(keyspace, { tokens, upToUs, proceed });
+      },
+    };
+  }
+
   #isSettled(survey: Survey, keyspace: RepairKeyspace): boolean {
-    const { reaper, metrics } = this.#deps;
+    const { reaper, trimmer, metrics } = this.#deps;
     // A summary does not show versions that are still to be marked.
     const agreed = keyspace.markChosen ? undefined : agreedSummary(survey, keyspace);
     if (!agreed || (agreed.deadSinceMs ?? Infinity) <= reaper.purgesUpToMs(keyspace)) return false;
+    if (agreed.isTrimmable && trimmer.mayTrim(keyspace)) return false;
     metrics.antiEntropyKeys.inc({ kind: 'compared' }, agreed.rows);
     return true;
   }
@@ -122,8 +148,8 @@ export class RepairLoop {
     });
   }
 
-  async #repairIfDue(listed: RepairKeyspace, survey: Survey): Promise<void> {
-    const { clock, owner, everyMs, antiEntropy, reaper, members } = this.#deps;
+  async #repairIfDue(listed: RepairKeyspace, survey: Survey, upToUs: number): Promise<void> {
+    const { clock, owner, everyMs, antiEntropy, reaper, trimmer, members } = this.#deps;
     // A move of any keyspace fences the epoch in which the round began.
     const keyspace = listed.latest?.() ?? listed;
     const bystanders = await inSlice(clock, () => bystandersWithRows(survey, keyspace));
@@ -149,6 +175,7 @@ export class RepairLoop {
       bystanders: searched,
       share: dutyCycle,
       skipJoiningReplicas: true,
+      ...(trimmer.mayTrim(keyspace) && { trimming: this.#trimming(keyspace, upToUs) }),
       // Each checkpoint also renews the lease, so a pass that stalls loses it.
       onSegment: async (next, { compared, different, repaired, bytes, failed }) => {
         reached = next;

@@ -15,13 +15,17 @@ export async function takeSurvey(
   clock: Clock,
   replicas: readonly Replica[],
   proceed: (workedMs: number) => Promise<boolean>,
+  recordsUpToUs?: number,
 ): Promise<Survey> {
   const summarize = async (replica: Replica) => {
     const summaries = new Map<string, KeyspaceSummary>();
     for (let after: KeyspaceSummary | undefined; ;) {
       const startMs = clock.monotonicMs();
       const options = deadlineIn(clock, callTimeoutMs);
-      const page = await replica.summarizeKeyspaces({ ...pageLimits, after }, options);
+      const page = await replica.summarizeKeyspaces(
+        { ...pageLimits, after, recordsUpToUs },
+        options,
+      );
       for (const summary of page) summaries.set(nameOf(summary), summary);
       if (page.length < pageLimits.limit) return summaries;
       if (!(await proceed(clock.monotonicMs() - startMs))) return undefined;
@@ -41,7 +45,7 @@ export async function takeSurvey(
 export function agreedSummary(
   survey: Survey,
   keyspace: RepairKeyspace,
-): Pick<KeyspaceSummary, 'rows' | 'deadSinceMs'> | undefined {
+): Pick<KeyspaceSummary, 'rows' | 'isTrimmable' | 'deadSinceMs'> | undefined {
   const groups = primariesByPartition(keyspace);
   const holders = new Set(groups.flat().map(({ id }) => id));
   const reports = [...holders].filter((id) => survey.has(id)).map((id) => survey.get(id));

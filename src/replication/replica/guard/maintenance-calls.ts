@@ -45,6 +45,8 @@ export abstract class MaintenanceCalls {
     this.guard('gone_keys', () => this.inner.listTombstones(request, options));
   collect: Replica['collect'] = (ref, expected, options) =>
     this.guard('collect', () => this.inner.collect(ref, expected, options));
+  trimRecords: Replica['trimRecords'] = (ref, request, options) =>
+    this.guard('trim_records', () => this.inner.trimRecords(ref, request, options));
   listDeadCells: Replica['listDeadCells'] = (request, options) =>
     this.guardVote('ended_cells', options, () => this.inner.listDeadCells(request, options));
   retire: Replica['retire'] = (dead, options) =>

@@ -83,6 +83,7 @@ export class PostgresReplica implements Replica {
   readonly #acceptKinds: Record<'plain' | 'indexed', ReturnType<typeof acceptKind>>;
   readonly #hintKinds: ReturnType<typeof hintKinds>;
   readonly #collectKind: ReturnType<typeof digestCalls.collectKind>;
+  readonly #trimKind: ReturnType<typeof digestCalls.trimKind>;
   readonly #retireKind: ReturnType<typeof retireKind>;
   readonly identityStore: PostgresIdentity;
   readonly shared: SharedConnections;
@@ -107,6 +108,7 @@ export class PostgresReplica implements Replica {
     };
     this.#hintKinds = hintKinds(options.clock);
     this.#collectKind = digestCalls.collectKind(options.clock);
+    this.#trimKind = digestCalls.trimKind(options.clock);
     this.#retireKind = retireKind(options.clock);
     this.shared = new SharedConnections({ clock: options.clock, isDistant: options.isRemote });
     this.identityStore = new PostgresIdentity({
@@ -242,6 +244,9 @@ export class PostgresReplica implements Replica {
     const call = { ref, expected, deadlineMs, isHandedOver: isHandedOver === true };
     return this.#writes.call(this.#collectKind, call, deadlineMs);
   }
+
+  trimRecords: Replica['trimRecords'] = (ref, request, { deadlineMs }) =>
+    this.#writes.call(this.#trimKind, { ...request, ref, deadlineMs }, deadlineMs);
 
   listDeadCells: Replica['listDeadCells'] = (request, { deadlineMs }) =>
     this.#reads.call(deadCellsKind(request), undefined, deadlineMs);

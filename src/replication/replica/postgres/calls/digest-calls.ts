@@ -1,5 +1,6 @@
-import { decodeCell } from '../../../causality/cell-codec.ts';
+import { decodeCell, digestOf } from '../../../causality/cell-codec.ts';
 import { deletedAtMs } from '../../../causality/deleted-at.ts';
+import { encodeOutcomes } from '../../../causality/outcomes.ts';
 import { tokenOf } from '../../../placement/token.ts';
 import type { Clock } from '../../../../base/runtime/clock.ts';
 import { fullRing, type BucketDigest } from '../../buckets.ts';
@@ -10,6 +11,7 @@ import type {
   KeyDigestPage,
   KeyRequest,
   KeyspaceSummary,
+  RecordTrim,
   RepairClaim,
   RepairProgress,
   SummaryRequest,
@@ -40,23 +42,28 @@ import {
   collectCells,
   listTombstones,
   reportRepair,
+  trimRecords,
 } from '../statements/tombstone-statements.ts';
 
 export function bucketsKind(
   request: BucketRequest,
 ): CallKind<undefined, ReadonlyMap<number, BucketDigest>> {
-  const { tokens, bucketing } = request;
+  const { tokens, bucketing, recordsUpToUs } = request;
   const isFullRing = tokens.from === fullRing.from && tokens.to === fullRing.to;
   const bounds = isFullRing ? [] : [tokens.from, tokens.to];
   return alone({
     name: 'bucket_digests',
     statement: bucketDigests(request, isFullRing),
-    values: [...scopeValues(request), ...bucketingValues(bucketing), ...bounds],
+    values: [...scopeValues(request), ...bucketingValues(bucketing), recordsUpToUs, ...bounds],
     reply: (rows) =>
       new Map(
-        rows.map(([bucket, count, digest]) => [
+        rows.map(([bucket, count, digest, trimmable]) => [
           Number(bucket),
-          { digest: BigInt(digest as string), count: count as number },
+          {
+            digest: BigInt(digest as string),
+            count: count as number,
+            ...(trimmable !== null && { trimmable: trimmable as number[] }),
+          },
         ]),
       ),
   });
@@ -87,18 +94,19 @@ export function keysKind(request: KeyRequest): CallKind<undefined, KeyDigestPage
 export function summariesKind(
   request: SummaryRequest,
 ): CallKind<undefined, readonly KeyspaceSummary[]> {
-  const { after, limit, maxRows } = request;
+  const { after, limit, maxRows, recordsUpToUs } = request;
   return alone({
     name: 'summarize_keyspaces',
     statement: summarizeKeyspaces,
-    values: [after?.tenant ?? '', after?.storageName ?? '', limit, maxRows],
+    values: [after?.tenant ?? '', after?.storageName ?? '', limit, maxRows, recordsUpToUs],
     reply: (rows) =>
-      rows.map(([tenant, storageName, digest, count, deadSince]) => ({
+      rows.map(([tenant, storageName, digest, count, deadSince, isTrimmable]) => ({
         tenant: tenant as string,
         storageName: storageName as string,
         digest: (digest as string | null) ?? undefined,
         rows: count as number,
         deadSinceMs: deadSince === null ? undefined : Number(deadSince),
+        ...(isTrimmable === true && { isTrimmable }),
       })),
   });
 }
@@ -202,6 +210,27 @@ export function collectKind(clock: Clock): CallKind<CollectCall, boolean> {
       calls.map(({ expected }) => expected),
       calls.map((call) => serverDeadlineMs(call, { connection, clock })),
       calls.map(({ isHandedOver }) => isHandedOver),
+      oldestEpochOf(calls),
+    ],
+    replies: byPosition((row) => rejectionOf(row) ?? row?.[1] === true),
+  };
+}
+
+export function trimKind(clock: Clock): CallKind<CellCall & RecordTrim, boolean> {
+  return {
+    name: 'trim_records',
+    statement: trimRecords,
+    writes: true,
+    locksRow: true,
+    xidColumn: 3,
+    keyOf,
+    epochOf,
+    values: (calls, connection) => [
+      ...addressColumns(calls),
+      calls.map(({ expected }) => expected),
+      calls.map((call) => serverDeadlineMs(call, { connection, clock })),
+      calls.map(({ next }) => encodeOutcomes(next.outcomes)),
+      calls.map(({ next }) => digestOf(next)),
       oldestEpochOf(calls),
     ],
     replies: byPosition((row) => rejectionOf(row) ?? row?.[1] === true),

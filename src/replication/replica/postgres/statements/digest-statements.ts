@@ -79,6 +79,19 @@ export function bucketingValues(bucketing: Bucketing): readonly unknown[] {
 }
 
 /**
+ * True if the row `c` has a record that `withoutRecordsUpTo` would remove, and not for a null parameter. It cuts the
+ * text before each record's time, which has 16 digits and precedes the members that keep a record. Unlike a cast to
+ * `jsonb`, that cannot fail.
+ */
+const hasRecordUpTo = (param: number): string => `
+      case when $${param}::text is not null and octet_length(c.outcomes) > 0 then exists (
+        select from unnest(string_to_array(c.outcomes collate "C", '"atUs":')) as record
+        where left(record, 16) <= $${param}::text and record not like all (array['%"settlement":%', '%"lineage":%', '%],[%'])) end`;
+
+/** The rows of a usual ring segment. */
+const maxTrimmableTokens = 20_000;
+
+/**
  * Builds the statement that returns each bucket's row count and XOR of leaves. `isFullRing` omits the token bounds, so
  * that Postgres can scan the table in physical order. `offset 0` stops it from inlining, and so recomputing, each step.
  */
@@ -89,20 +102,23 @@ export function bucketDigests(request: BucketRequest, isFullRing: boolean): Stat
   const where = scopeConditions(request, byKeys ? byPrimaryKey : inKeyspace);
   const name = bucketingName(bucketing);
   const param = where.next;
-  const bound = param + bucketingValues(bucketing).length;
+  const upTo = param + bucketingValues(bucketing).length;
+  const bound = upTo + 1;
   const between = isFullRing
     ? ''
     : `and c.token >= $${bound}::int8 and c.token < $${bound + 1}::int8`;
   return {
     name: `quorate_buckets_${name}${where.name}${isFullRing ? '_whole' : ''}${byKeys ? '_by_keys' : ''}`,
     text: `
-    select bucket, count(*)::int, bit_xor((y << 32) | (((x # y) * ${third}) & ${word}))
+    select bucket, count(*)::int, bit_xor((y << 32) | (((x # y) * ${third}) & ${word})),
+      to_json((array_agg(due) filter (where due is not null))[:${maxTrimmableTokens}])
     from (
-      select bucket, x, y # (y >> 13) as y from (
-        select bucket, x, ((high # x) * ${second}) & ${word} as y from (
-          select bucket, high, x # (x >> 15) as x from (
+      select bucket, due, x, y # (y >> 13) as y from (
+        select bucket, due, x, ((high # x) * ${second}) & ${word} as y from (
+          select bucket, due, high, x # (x >> 15) as x from (
             select (${bucketSql[name](param)})::int8 as bucket, (c.digest >> 32) & ${word} as high,
-              (((c.digest & ${word}) # c.token) * ${first}) & ${word} as x
+              (((c.digest & ${word}) # c.token) * ${first}) & ${word} as x,
+              case when ${hasRecordUpTo(upTo)} then c.token end as due
             from cells c where ${where.sql} ${between}
           offset 0 ) as mixed_low ) as folded_low offset 0 ) as mixed_high ) as folded_high
     group by bucket`,
@@ -155,9 +171,10 @@ export const summarizeKeyspaces: Statement = {
     select h.tenant, h.keyspace, s.* from held h cross join lateral (
       select case when count(*) <= $4::int and count(*) = count(token) then coalesce(encode(sha256(convert_to(
           string_agg(digest || ' ' || length(key) || ' ' || key, '') filter (where digest <> 0), 'UTF8')), 'hex'), '') end,
-        (count(*) filter (where digest <> 0))::int, min(gone_at) filter (where gone_at > 0)
+        (count(*) filter (where digest <> 0))::int, min(gone_at) filter (where gone_at > 0), bool_or(is_due)
       from (
-        select c.key, c.digest, c.token, c.gone_at from cells c where c.tenant = h.tenant and c.keyspace = h.keyspace
+        select c.key, c.digest, c.token, c.gone_at, ${hasRecordUpTo(5)} as is_due
+        from cells c where c.tenant = h.tenant and c.keyspace = h.keyspace
         order by c.tenant, c.keyspace, c.key limit $4::int + 1
       ) as page
     ) as s where h.n > 0 order by h.n`,

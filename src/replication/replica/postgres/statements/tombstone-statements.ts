@@ -41,6 +41,21 @@ export const collectCells: Statement = {
     from calls`,
 };
 
+/** Changes no indexed column, so the update can stay within its page. */
+export const trimRecords: Statement = {
+  name: 'quorate_trim_records',
+  text: `
+    with ${lockedCalls({ ...keyColumns, expected: 'int8', deadline: 'float8', outcomes: 'text', digest: 'int8' })},
+    trimmed as (
+      update cells c set outcomes = i.outcomes, digest = i.digest
+      from calls i where c.ctid = i.place and c.digest = i.expected and i.in_time
+        and (select k.backfill_after from index_catalogs k where k.tenant = i.tenant and k.keyspace = i.keyspace) is null
+      returning i.n
+    )
+    select n, n in (select n from trimmed), in_time, case when in_time is null then ${negatedFence} end
+    from calls`,
+};
+
 /** Resumes an unfinished pass, or starts a new one if it is due. */
 export const claimRepair: Statement = {
   name: 'quorate_claim_repair',

@@ -1,0 +1,111 @@
+import { retentionUs, withoutRecordsUpTo } from '../../causality/record-retention.ts';
+import type { Token } from '../../placement/token.ts';
+import type { CellRef, Replica } from '../../replica/replica.ts';
+import type { Clock } from '../../../base/runtime/clock.ts';
+import { deadlineIn } from '../../../base/runtime/deadline.ts';
+import { keysAtOnce } from '../../../base/runtime/heap.ts';
+import type { Log } from '../../../base/runtime/log.ts';
+import type { Metrics } from '../../../base/runtime/metrics.ts';
+import { refIn, type RepairKeyspace } from './repair-keyspace.ts';
+
+export interface TrimmerDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly metrics: Metrics;
+  /** Returns true if a hint for the key exists or cannot be ruled out. */
+  readonly hasHint: (ref: CellRef) => Promise<boolean>;
+  /** Returns true if every member votes, and the keyspace is not moving. */
+  readonly isStable: (keyspace: RepairKeyspace) => boolean;
+}
+
+/** The tokens of the cells that have expired records, by the replica that reported them. */
+export type TrimmableTokens = ReadonlyMap<Replica, readonly Token[]>;
+
+interface TrimRequest {
+  /** Every member must have been searched for misplaced rows with these tokens. */
+  readonly tokens: TrimmableTokens;
+  /** A result of `expiredUpToUs` from before that search. */
+  readonly upToUs: number;
+  /** Called after each page. Returns false to leave the rest to a later pass. */
+  readonly proceed: (workedMs: number) => Promise<boolean>;
+}
+
+const callTimeoutMs = 10_000;
+const pageKeys = keysAtOnce(128);
+
+/**
+ * Removes expired idempotency records from keys that are not being written (docs/internals/unknown-outcomes.md).
+ *
+ * Invariant: when a record is trimmed, all primaries hold the same versions and no other replica holds the key, so its
+ * write has no undiscovered attempt. If only some primaries trim it, repair restores it and a later pass tries again.
+ */
+export class RecordTrimmer {
+  readonly #deps: TrimmerDeps;
+
+  constructor(deps: TrimmerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Returns the time, in µs since 1970, of the latest record that no retry needs now. */
+  expiredUpToUs(): number {
+    return Math.floor(this.#deps.clock.nowMs() * 1_000) - retentionUs;
+  }
+
+  mayTrim(keyspace: RepairKeyspace): boolean {
+    return this.#deps.isStable(keyspace);
+  }
+
+  /** Never rejects. */
+  async trim(keyspace: RepairKeyspace, { tokens, upToUs, proceed }: TrimRequest): Promise<void> {
+    const { clock, log, metrics } = this.#deps;
+    const skip = (error: unknown): undefined => {
+      log.debug({ err: error, keyspace: keyspace.name }, 'could not trim idempotency records');
+    };
+    for (const [replica, reported] of tokens) {
+      const sorted = [...new Set(reported)].sort((a, b) => a - b);
+      for (let start = 0; start < sorted.length && this.mayTrim(keyspace); start += pageKeys) {
+        const startMs = clock.monotonicMs();
+        const page = sorted.slice(start, start + pageKeys);
+        const keys = (await this.#keysAt(keyspace, replica, page).catch(skip)) ?? [];
+        const results = await Promise.all(
+          keys.map((key) => this.#trimKey(keyspace, key, upToUs).catch(skip)),
+        );
+        metrics.antiEntropyKeys.inc({ kind: 'trimmed' }, results.filter(Boolean).length);
+        if (!(await proceed(clock.monotonicMs() - startMs))) return;
+        // The obstacle, such as an index build, probably affects the other pages too.
+        if (!results.includes(true)) break;
+      }
+    }
+  }
+
+  async #keysAt(
+    { tenant, storageName }: RepairKeyspace,
+    replica: Replica,
+    page: readonly Token[],
+  ): Promise<readonly string[]> {
+    const tokens = page.map((from) => ({ from, to: from + 1 }));
+    // Keys can share a token.
+    const request = { tenant, storageName, tokens, limit: 2 * pageKeys };
+    const { keys } = await replica.keyDigests(request, deadlineIn(this.#deps.clock, callTimeoutMs));
+    return keys.map(({ key }) => key);
+  }
+
+  /** Returns true if all primaries trimmed the key. */
+  async #trimKey(keyspace: RepairKeyspace, key: string, upToUs: number): Promise<boolean> {
+    const ref = refIn(keyspace, key);
+    // Hints come first, so that the reads see one that is delivered in between.
+    if (await this.#deps.hasHint(ref)) return false;
+    const options = deadlineIn(this.#deps.clock, callTimeoutMs);
+    const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
+    const copies = await Promise.all(
+      primaries.map(async (replica) => ({ replica, ...(await replica.read(ref, options)) })),
+    );
+    if (copies.some(({ digest }) => digest !== copies[0]?.digest)) return false;
+    // After a blind LWW upsert, the digest omits the records, so each primary may have its own.
+    const results = copies.map(async ({ replica, cell, digest: expected }) => {
+      const next = withoutRecordsUpTo(cell, upToUs);
+      return next !== cell && replica.trimRecords(ref, { expected, next }, options);
+    });
+    return (await Promise.all(results)).every(Boolean);
+  }
+}

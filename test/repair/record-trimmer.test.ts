@@ -1,0 +1,133 @@
+import { describe, expect, test } from '@jest/globals';
+import { storedBytes } from '../../src/replication/causality/cell-codec.ts';
+import { Bench, me } from '../support/bench.ts';
+
+const at = { keyspace: 'tasks', key: 'k' };
+const task = (n) =>
+  JSON.stringify({ title: `${n}`.repeat(100), boardId: 'board1', assigneeId: 'person1' });
+
+async function open(settings = {}, replicas = 3) {
+  const bench = new Bench(replicas);
+  const keyspace = await bench.keyspace(at.keyspace, settings);
+  const holders = bench.holders(keyspace, at.key);
+  let { gateway } = bench;
+  const cells = () => holders.map((replica) => bench.held(replica, keyspace, at.key));
+  const get = async () => {
+    const { entry } = await bench.run(gateway.store.get(me, at, { level: 'ALL' }));
+    return { values: entry.live.map(({ value }) => value), context: bench.store.contextOf(entry) };
+  };
+  /** Continues with a gateway whose clock is ahead, which is quicker than waiting. */
+  const skipTo = async (minutes) => {
+    gateway = bench.addGateway(undefined, minutes * 60_000);
+    await bench.quiet();
+  };
+  return {
+    ...{ bench, holders, cells, get, skipTo },
+    ref: bench.place(keyspace, at.key).ref,
+    records: () => cells().map((cell) => cell.outcomes?.size ?? 0),
+    logged: () =>
+      holders.flatMap(({ inner }) => inner.changes.filter(({ ref }) => ref.key === at.key)),
+    async put(n, level = 'QUORUM', args = { overwrite: true }) {
+      const write = { ...at, value: task(n), idempotencyKey: `put ${n}`, ...args };
+      await bench.run(gateway.store.put(me, write, { level }));
+      await bench.quiet();
+    },
+    async roundAt(minutes) {
+      await skipTo(minutes);
+      // A pass is due by the replicas' clock, which has not skipped.
+      for (const replica of bench.replicas) replica.claimRepair = async () => 0;
+      for (const replica of bench.replicas) replica.reportRepair = async () => true;
+      await bench.run(gateway.repair.loop.round());
+    },
+  };
+}
+
+const twoRegions = ['eu', 'eu', 'eu', 'us', 'us', 'us'];
+
+describe.each([
+  [{ conflicts: 'SIBLINGS' }, 'QUORUM', 3],
+  [{ conflicts: 'MERGE' }, 'QUORUM', 12],
+  [{ conflicts: 'MERGE' }, 'LINEARIZABLE', 3],
+  [{ conflicts: 'MERGE' }, 'LOCAL_QUORUM', twoRegions],
+  [{ replication: 'LEADER' }, 'LINEARIZABLE', 3],
+  [{ conflicts: 'LAST_WRITE_WINS', partitioner: 'RANGE' }, 'QUORUM', 3],
+  [{ conflicts: 'LAST_WRITE_WINS' }, 'LOCAL_QUORUM', twoRegions],
+])('a key of %j that is written at %s', (settings, level, replicas) => {
+  test('loses its records once they expire, and changes in no other way', async () => {
+    const key = await open(settings, replicas);
+    await key.put(0, level);
+    const newBytes = storedBytes(key.cells()[0]);
+    for (const n of [1, 2, 3, 4, 5])
+      await key.put(n, level, { context: (await key.get()).context });
+    const [cells, read, logged] = [key.cells(), await key.get(), key.logged()];
+    await key.roundAt(14);
+    expect(key.cells()).toEqual(cells);
+    await key.roundAt(16);
+    expect(key.cells()).toEqual(cells.map(({ siblings, context }) => ({ siblings, context })));
+    expect([await key.get(), key.logged()]).toEqual([read, logged]);
+    expect(storedBytes(key.cells()[0]) / newBytes).toBeLessThanOrEqual(1.2);
+    await key.put(6, level, { context: read.context });
+    expect((await key.get()).values).toEqual([task(6)]);
+  });
+});
+
+test('an old key is written once, and then keeps only the new record', async () => {
+  const key = await open();
+  await key.put(0);
+  await key.skipTo(20);
+  await key.put(1);
+  expect(key.logged()).toHaveLength(6);
+  await key.roundAt(21);
+  expect(key.records()).toEqual([1, 1, 1]);
+});
+
+const options = { deadlineMs: Infinity };
+
+test.each([
+  ['a primary is down', ({ holders }) => holders[2].all('down')],
+  ['another member is down', (_, other) => other.all('down')],
+  [
+    'a hint waits',
+    ({ ref, cells, holders }, other) => {
+      other.claimHints = async () => [];
+      const hint = { ref, cell: cells()[0], target: holders[0].id, stamp: '', epoch: 1 };
+      return other.putHint({ ...hint, ttlMs: 1e9 }, options);
+    },
+  ],
+  [
+    'another member holds a row of the key',
+    ({ ref, cells }, other) => {
+      other.claimHints = async () => [];
+      return other.swap(ref, { expected: 0n, next: cells()[0] }, options);
+    },
+  ],
+])('records stay while %s', async (_, arrange) => {
+  const key = await open({}, 4);
+  await key.put(0);
+  const other = key.bench.replicas.find((replica) => !key.holders.includes(replica));
+  await key.bench.run(Promise.resolve(arrange(key, other)));
+  await key.roundAt(600);
+  expect(key.records()).toEqual([1, 1, 1]);
+});
+
+test('a repair after a partial trim starts no event, and the next pass finishes', async () => {
+  const key = await open();
+  await key.put(0);
+  key.holders[2].fate = (call) => (call === 'trim' ? 'down' : undefined);
+  await key.roundAt(16);
+  expect(key.records()).toEqual([0, 0, 1]);
+  key.holders[2].all(undefined);
+  await key.roundAt(26);
+  await key.roundAt(36);
+  expect(key.records()).toEqual([0, 0, 0]);
+  expect(key.logged().filter(({ isLock }) => !isLock)).toHaveLength(3);
+});
+
+test('a consensus write that is repeated after its record was trimmed does not hide itself', async () => {
+  const key = await open();
+  await key.put(0, 'LINEARIZABLE');
+  await key.roundAt(16);
+  await key.put(0, 'LINEARIZABLE');
+  await key.put(1, 'QUORUM', {});
+  expect((await key.get()).values).toEqual([task(1), task(0)]);
+});
