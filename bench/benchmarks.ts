@@ -30,6 +30,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: 'An import into a model beside one into a plain keyspace',
     options: '[--conflicts MERGE] [ROWS (100000 1000000)]...',
   },
+  indexes: {
+    summary: 'The rate and CPU time of an index build, and the rate of gets beside one',
+    options: '[--checkout DIRECTORY] [--profile DIRECTORY] [RECORDS (50000)]',
+  },
   models: {
     summary: "Users' writes in one region and in two, and the schemas of 1,000 tenants",
     options: `[--only updates,regions,tenants] ${partOptions}`,

@@ -457,7 +457,8 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
       await replica.prepare(ref('absent'), 4_097, inTime());
       await install(1);
       const b = await put('b', termsAt(1, '1:x', '1:y'));
-      expect(await readTerms()).toEqual({
+      const page = await readTerms();
+      expect({ ...page, rows: page.rows.map((row) => ({ ...row, cell: row.cell })) }).toEqual({
         rows: [
           { ...rowOf('a', a), cell: (await read('a')).cell },
           { ...rowOf('b', b, '1:x', '1:y'), cell: (await read('b')).cell },

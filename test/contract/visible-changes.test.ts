@@ -223,7 +223,7 @@ const others =
 const clauses = {
   'accept-statement.ts': ['swap'],
   'digest-statements.ts': ['fillTokens'],
-  'index-statements.ts': ['writeTerms'],
+  'index-statements.ts': ['writeTerms', 'writeTerms', 'writeTerms'],
   'retirement-statements.ts': ['retire'],
   'row-copy-statements.ts': ['copyIn'],
   'statements.ts': ['deleteKeyspace'],

@@ -5,6 +5,7 @@ import {
 } from '../../data/service/indexes/index-builder.ts';
 import { IndexManager, type IndexManagerDeps } from '../../data/service/indexes/index-manager.ts';
 import { PageScheduler } from '../../data/service/indexes/page-scheduler.ts';
+import { RecentRows } from '../../data/service/indexes/recent-rows.ts';
 import type { JobRunner } from '../../data/service/jobs/job-runner.ts';
 import { ClaimBuilder } from '../../data/service/unique/claim-builder.ts';
 import { ClaimCleaner } from '../../data/service/unique/claim-cleaner.ts';
@@ -21,11 +22,12 @@ export function assembleIndexes(
   readonly indexBuilder: IndexBuilder;
   readonly claims: Claims;
 } {
-  const { clock } = deps.coordinator;
+  const { clock, metrics } = deps.coordinator;
   const settings = { ...defaultIndexBuildSettings, ...overrides };
   const scheduler = new PageScheduler({
     clock,
     memberCount: () => deps.cluster.members.length,
+    requestUs: () => metrics.levels.totalUs,
     createThrottle: (replica) =>
       new MoveThrottle({ clock, share: settings.share, members: () => [replica] }),
   });
@@ -34,7 +36,7 @@ export function assembleIndexes(
   const claimCleaner = new ClaimCleaner({ ...deps, claims });
   deps.directory.onUniqueDropped = claimCleaner.wake;
   const shared = { ...deps, settings, claims, claimBuilder, claimCleaner };
-  const builder = new IndexBuilder({ ...shared, scheduler });
+  const builder = new IndexBuilder({ ...shared, scheduler, recentRows: new RecentRows() });
   builder.start(jobs);
   return { indexes: new IndexManager({ ...shared, builder }), indexBuilder: builder, claims };
 }

@@ -37,13 +37,20 @@ export class LevelStatistics {
     maxSize: maxLevelRows,
     sizeCalculation: (rows) => rows.length,
   });
+  #totalUs = 0;
 
   constructor(instruments: LevelInstruments) {
     this.#instruments = instruments;
   }
 
+  /** The sum of the latencies of all requests so far. */
+  get totalUs(): number {
+    return this.#totalUs;
+  }
+
   addRequest(keyspace: KeyspaceRef, kind: RequestKind, startMs: number, nowMs: number): void {
     const { activity, labels } = this.#row(keyspace, kind);
+    this.#totalUs += Math.round((nowMs - startMs) * 1_000);
     activity.addRequest(nowMs - startMs, nowMs);
     this.#instruments.seconds.observe(labels, (nowMs - startMs) / 1_000);
   }

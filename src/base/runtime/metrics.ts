@@ -185,6 +185,11 @@ function jobMetrics({ counter, gauge }: Pick<Instruments, 'counter' | 'gauge'>) 
       'Keys scanned by index builds, by replica',
       ['replica'],
     ),
+    indexBuildAgreements: counter(
+      'quorate_index_build_agreements_total',
+      'Documents whose copies an index build compared, by the source of the copies',
+      ['source'],
+    ),
     indexBuildFailures: counter(
       'quorate_index_build_failures_total',
       'Failed attempts to build indexes, by the step that failed',

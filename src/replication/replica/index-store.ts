@@ -73,6 +73,8 @@ export interface TermPageRequest extends StoredKeyspace {
   readonly limit: number;
   /** Like `ScanRequest.bytes`, but the terms count too. */
   readonly bytes: number;
+  /** Skips the lookup of each term's entry, and may omit the outcome records that hide nothing. */
+  readonly forBackfill?: true;
 }
 
 export interface TermPage {

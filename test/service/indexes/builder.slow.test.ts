@@ -217,15 +217,43 @@ describe('the builder', () => {
     expect(traced).not.toContain('readTerms');
   });
 
-  test('pauses between pages for longer than they take', async () => {
+  test.each([
+    ['does not pause on an idle gateway', 0, [100, 101]],
+    ['pauses briefly beside a few requests', 2, [101, 200]],
+    ['pauses for longer than its pages take on a busy gateway', 500, [100 / 0.3, Infinity]],
+  ])('%s', async (_, requestMsPerStep, [minMs, maxMs]) => {
     const cluster = await clusterWith(400, { indexes: { pageRows: 50 } });
+    const keyspace = await cluster.record();
+    const serve = () => {
+      cluster.here.deps.metrics.levels.addRequest(
+        keyspace,
+        { operation: 'READ' },
+        0,
+        requestMsPerStep,
+      );
+      cluster.clock.after(50, serve);
+    };
+    serve();
     cluster.slowPages();
     await cluster.create();
-    await cluster.until(() => pagesRead(cluster.replicas[0]) === 8);
+    await cluster.until(() => pagesRead(cluster.replicas[0]) >= 8);
     const starts = cluster.replicas[0].calls('readTerms').map(({ atMs }) => atMs);
     const gaps = starts.slice(1).map((atMs, nth) => atMs - starts[nth]);
-    expect(Math.min(...gaps)).toBeGreaterThanOrEqual(100 / 0.3);
+    expect(gaps.filter((ms) => ms < minMs || ms > maxMs)).toEqual([]);
   });
+
+  test.each([3, 12])(
+    'reads no document again if its copies on %d replicas are equal',
+    async (replicas) => {
+      const cluster = await clusterWith(100, { replicas, settings: { conflicts: 'MERGE' } });
+      const reread = [];
+      cluster.here.intercept = ({ method, args: [refs] }) =>
+        void (method === 'readMany' && refs[0].tenant === me.tenant && reread.push(...refs));
+      await cluster.create();
+      await cluster.untilReady();
+      expect(reread).toEqual([]);
+    },
+  );
 
   test("alternates one tenant's many builds with another tenant's build", async () => {
     const cluster = await clusterWith(30);

@@ -1,5 +1,4 @@
 import type { Deps } from '../../../replication/coordinator/deps.ts';
-import { termsOfCell } from '../../../replication/indexing/cell-terms.ts';
 import type { IndexCatalog } from '../../../replication/indexing/definition.ts';
 import type { GuardedReplica } from '../../../replication/replica/guard/guarded-replica.ts';
 import type {
@@ -9,11 +8,13 @@ import type {
 } from '../../../replication/replica/index-store.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { PageCost, PageScheduler } from './page-scheduler.ts';
+import type { RecentRow, RecentRows } from './recent-rows.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 
 export interface BackfillDeps {
   readonly coordinator: Pick<Deps, 'clock' | 'metrics'>;
   readonly scheduler: PageScheduler;
+  readonly recentRows: RecentRows;
   readonly settings: { readonly pageRows: number };
 }
 
@@ -26,8 +27,8 @@ export interface BackfillTask {
   /** The last key done, or '' at the start. */
   readonly after: string;
   readonly signal: AbortSignal;
-  /** Awaited with the rows of each page before their terms are stored. */
-  readonly beforeWrite: (rows: TermPage['rows']) => Promise<void>;
+  /** Awaited with the rows of each page before their terms are stored. Returns the ms for which it slept. */
+  readonly beforeWrite: (rows: readonly RecentRow[]) => Promise<number>;
 }
 
 /** `interrupted`: another gateway has advanced the backfill, or the replica's catalog or data has been replaced. */
@@ -56,54 +57,47 @@ export async function runBackfill(
 }
 
 async function fillPage(
-  { coordinator: { clock, metrics }, settings }: BackfillDeps,
+  { coordinator: { clock, metrics }, settings, recentRows }: BackfillDeps,
   { replica, incarnation, keyspace, catalog, after, signal, beforeWrite }: BackfillTask,
 ): Promise<PageCost & { isStored: boolean; upTo: string | undefined }> {
   signal.throwIfAborted();
   const request = { ...keyspace, after, limit: settings.pageRows, bytes: pageBytes };
-  const read = await replica.readTerms(request, deadlineIn(clock, callTimeoutMs));
-  const computeStartMs = clock.monotonicMs();
-  // `termsOfCell` keeps each result with its cell, so the merges happen here.
-  let entries = 0;
-  const counting = mapWithPauses(clock, read.rows, ({ cell }) =>
-    entries < pageEntries ? (entries += termsOfCell(catalog, cell).length) : entries,
+  const page = await replica.readTerms(
+    { ...request, forBackfill: true },
+    deadlineIn(clock, callTimeoutMs),
   );
-  const totals = counting instanceof Promise ? await counting : counting;
-  const page = withinEntryLimit(read, totals);
-  const rows = changedRows(catalog, page);
-  const computeMs = clock.monotonicMs() - computeStartMs;
-  await beforeWrite(page.rows);
-  signal.throwIfAborted();
-  const upTo = page.exhausted ? undefined : (page.rows.at(-1)?.key ?? after);
-  const scanned = page.rows.length;
-  const progress = {
-    version: catalog.version,
-    incarnation: page.incarnation,
-    after,
-    upTo,
-    scanned,
-  };
   // On a database that was replaced after the installation, writes from before the catalog may still be running.
-  const isStored =
-    page.incarnation === incarnation &&
-    (await replica.writeTerms(
-      { ...keyspace, ...progress, rows },
-      deadlineIn(clock, callTimeoutMs),
-    ));
+  if (page.incarnation !== incarnation)
+    return { isStored: false, upTo: after, rows: 0, computeMs: 0 };
+  const computeStartMs = clock.monotonicMs();
+  const source = { keyspace, catalog, replica: replica.id };
+  let entries = 0;
+  const computing = mapWithPauses(clock, page.rows, (row) => {
+    const recent = entries < pageEntries ? recentRows.add(source, row) : undefined;
+    entries += recent?.terms.length ?? 0;
+    return recent;
+  });
+  const computed = (computing instanceof Promise ? await computing : computing).filter(
+    (row) => row !== undefined,
+  );
+  const computeMs = clock.monotonicMs() - computeStartMs;
+  const sleptMs = await beforeWrite(computed);
+  signal.throwIfAborted();
+  const scanned = computed.length;
+  const isLast = page.exhausted && scanned === page.rows.length;
+  const upTo = isLast ? undefined : (computed.at(-1)?.key ?? after);
+  const progress = { version: catalog.version, incarnation, after, upTo, scanned };
+  const isStored = await replica.writeTerms(
+    { ...keyspace, ...progress, rows: changedRows(computed, page) },
+    deadlineIn(clock, callTimeoutMs),
+  );
   if (isStored) metrics.indexBuildKeys.inc({ replica: replica.id }, scanned);
-  return { isStored, upTo, rows: scanned, computeMs };
+  return { isStored, upTo, rows: scanned, computeMs, sleptMs };
 }
 
-/** `totals` has the number of entries up to each row. */
-function withinEntryLimit(page: TermPage, totals: readonly number[]): TermPage {
-  const last = totals.findIndex((total) => total >= pageEntries);
-  return last < 0 ? page : { ...page, rows: page.rows.slice(0, last + 1), exhausted: false };
-}
-
-function changedRows(catalog: IndexCatalog, page: TermPage): readonly TermRow[] {
-  return page.rows.flatMap(({ key, digest, cell, terms: stored }) => {
-    const terms = termsOfCell(catalog, cell);
-    const isSame = terms.length === stored.length && terms.every((term, at) => term === stored[at]);
-    return isSame ? [] : [{ key, digest, terms }];
+function changedRows(computed: readonly TermRow[], page: TermPage): readonly TermRow[] {
+  return computed.filter(({ terms }, index) => {
+    const stored = page.rows[index]?.terms;
+    return terms.length !== stored?.length || terms.some((term, at) => term !== stored[at]);
   });
 }

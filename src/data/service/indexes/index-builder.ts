@@ -17,7 +17,7 @@ import { KeyspaceBuild, type KeyspaceBuildDeps } from './keyspace-build.ts';
 export interface IndexBuildSettings {
   /** Keys per page of a backfill or a verification. */
   readonly pageRows: number;
-  /** The largest fraction of a replica's time that backfills use, in (0, 1]. */
+  /** The largest fraction of a replica's time that backfills use under load, in (0, 1]. */
   readonly share: number;
   /** Interval between checks of every indexed keyspace. With 0, the gateway builds only on request. */
   readonly sweepEveryMs: number;

@@ -1,4 +1,3 @@
-import { ordinaryPart } from '../../../replication/causality/cell.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import { agreeOnStoredDocuments } from '../../../replication/coordinator/find/agreement.ts';
 import { satisfiesGroups } from '../../../replication/coordinator/region-quorum.ts';
@@ -6,11 +5,7 @@ import { requiredResponses } from '../../../replication/coordinator/range/range-
 import type { IndexCatalog } from '../../../replication/indexing/definition.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
 import type { GuardedReplica } from '../../../replication/replica/guard/guarded-replica.ts';
-import type {
-  IndexState,
-  StoredKeyspace,
-  TermPage,
-} from '../../../replication/replica/index-store.ts';
+import type { IndexState, StoredKeyspace } from '../../../replication/replica/index-store.ts';
 import { deadlineIn, withTimeout } from '../../../base/runtime/deadline.ts';
 import type { FailureLog } from '../../../base/runtime/failure-log.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
@@ -27,6 +22,7 @@ import {
 import type { Index } from '../../metadata/indexes/index-record.ts';
 import { catalogOf } from './index-lookup.ts';
 import { checkBuiltLists } from './list-build-check.ts';
+import type { RecentRow } from './recent-rows.ts';
 
 export interface KeyspaceBuildDeps extends BackfillDeps {
   readonly coordinator: Deps;
@@ -60,6 +56,8 @@ const installTimeoutMs = 35_000;
 const fenceWaitMs = 500;
 /** Keys on which the replicas differ are repaired concurrently. */
 const agreementKeys = 100;
+/** How long a page waits for the other replicas' backfills to read its keys, and how often it checks. */
+const peerWait = { maxMs: 100, stepMs: 10 };
 /** Longer than the longest pause between another gateway's pages. */
 const takeOverAfterMs = 5_000;
 /** After this many failed attempts, a replica no longer delays READY. Its build is still retried. */
@@ -258,22 +256,34 @@ export class KeyspaceBuild {
   /**
    * Writes to a MERGE document from before the index existed may each be on a different majority, so that no replica
    * lists the merged document. Once an index is ready, a majority has been through this for every key.
+   *
+   * A key needs no call if the backfills of all its primaries have read the same state.
    */
-  async #agreeOn(rows: TermPage['rows']): Promise<void> {
-    if (!this.catalog.merges || this.#unreadyIds.length === 0) return;
+  async #agreeOn(rows: readonly RecentRow[]): Promise<number> {
+    if (!this.catalog.merges || this.#unreadyIds.length === 0) return 0;
     const { coordinator, cluster } = this.#deps;
-    const { clock } = coordinator;
-    const keys = rows.flatMap(({ key, cell }) => {
-      const placed = cluster.placeKey(this.#keyspace, key);
+    const { clock, metrics } = coordinator;
+    const all = rows.map((row) => ({ row, key: cluster.placeKey(this.#keyspace, row.key) }));
+    const isOpen = ({ row, key }: (typeof all)[number]): boolean =>
+      !row.isAgreed &&
       // A consensus-only keyspace may have accepted ordinary writes before its settings changed.
-      return placed.isConsensusOnly && ordinaryPart(cell).siblings.length === 0 ? [] : [placed];
-    });
-    for (let start = 0; start < keys.length; start += agreementKeys) {
+      (!key.isConsensusOnly || row.hasOrdinaryVersion) &&
+      !key.targets.every(({ replica }) => row.holders.includes(replica.id));
+    let sleptMs = 0;
+    for (; sleptMs < peerWait.maxMs && all.some(isOpen); sleptMs += peerWait.stepMs)
+      await clock.sleep(peerWait.stepMs);
+    const open = all.filter(isOpen);
+    for (let start = 0; start < open.length; start += agreementKeys) {
       await this.#installs;
       const plan = { startMs: clock.monotonicMs(), ...deadlineIn(clock, callTimeoutMs) };
-      const batch = keys.slice(start, start + agreementKeys);
-      await agreeOnStoredDocuments(coordinator, batch, { plan, fenced: this.#fenced });
+      const batch = open.slice(start, start + agreementKeys);
+      const keys = batch.map(({ key }) => key);
+      await agreeOnStoredDocuments(coordinator, keys, { plan, fenced: this.#fenced });
+      for (const { row } of batch) row.isAgreed = true;
     }
+    metrics.indexBuildAgreements.inc({ source: 'pages' }, all.length - open.length);
+    metrics.indexBuildAgreements.inc({ source: 'read' }, open.length);
+    return sleptMs;
   }
 
   /** Calls run one after another, so that replicas that finish together cause one change of the directory. */

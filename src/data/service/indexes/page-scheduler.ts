@@ -12,6 +12,8 @@ export interface Throttle {
 export interface PageSchedulerDeps {
   readonly clock: Clock;
   readonly memberCount: () => number;
+  /** Returns the sum of the latencies of this gateway's requests so far. */
+  readonly requestUs: () => number;
   readonly createThrottle: (replica: GuardedReplica) => Throttle;
 }
 
@@ -19,12 +21,16 @@ export interface PageCost {
   readonly rows: number;
   /** The time for which the page blocked the event loop. */
   readonly computeMs: number;
+  /** The time for which it only waited for other replicas' pages. */
+  readonly sleptMs?: number;
 }
 
 interface Lane {
   readonly limiter: Limiter;
   readonly tenants: Map<string, { readonly limiter: Limiter; pages: number }>;
   readonly throttle: Throttle;
+  /** The mean number of requests in flight, up to 1, as of the last page. */
+  load: number;
   last: { readonly workedMs: number; readonly rows: number; readonly endMs: number } | undefined;
 }
 
@@ -32,10 +38,13 @@ interface Lane {
 const oneAtATime = { maxRunning: 1, maxQueued: 100_000 };
 /** After this long without a page, the replica's latency is taken as normal again. */
 const idleAfterMs = 2_000;
+/** The load is remembered for a while, because a request counts only when it ends. */
+const loadHalfLifeMs = 500;
 
 /**
- * Runs backfill pages one at a time on each replica, with pauses that leave most of the time to requests. Tenants take
- * turns, and so do the keyspaces of a tenant, so a small build never waits for a large one to finish.
+ * Runs backfill pages one at a time on each replica, with pauses in proportion to the load of requests: none on an idle
+ * gateway, and most of the time on a busy one. Tenants take turns, and so do the keyspaces of a tenant, so a small
+ * build never waits for a large one to finish.
  */
 export class PageScheduler {
   readonly #deps: PageSchedulerDeps;
@@ -64,10 +73,11 @@ export class PageScheduler {
 
   /** The pause for a page comes before the next one, so that a build ends as soon as its last page is stored. */
   async #runThrottled<T extends PageCost>(lane: Lane, page: () => Promise<T>): Promise<T> {
-    const { clock, memberCount } = this.#deps;
+    const { clock, memberCount, requestUs } = this.#deps;
+    const before = { atMs: clock.monotonicMs(), requestUs: requestUs() };
     const { last, throttle } = lane;
     if (!last || clock.monotonicMs() - last.endMs >= idleAfterMs) throttle.reset();
-    else await throttle.wait(last.workedMs, last.rows);
+    else await throttle.wait(last.workedMs * lane.load, last.rows);
     const startMs = clock.monotonicMs();
     let cost: PageCost = { rows: 0, computeMs: 0 };
     try {
@@ -77,8 +87,11 @@ export class PageScheduler {
     } finally {
       const endMs = clock.monotonicMs();
       // All lanes share one event loop, so its time counts once for each member.
-      const workedMs = endMs - startMs + cost.computeMs * (memberCount() - 1);
+      const workedMs = endMs - startMs - (cost.sleptMs ?? 0) + cost.computeMs * (memberCount() - 1);
       lane.last = { workedMs, rows: cost.rows, endMs };
+      const elapsedMs = Math.max(1, endMs - before.atMs);
+      const load = Math.min(1, (requestUs() - before.requestUs) / 1_000 / elapsedMs);
+      lane.load = Math.max(load, lane.load / 2 ** (elapsedMs / loadHalfLifeMs));
     }
   }
 
@@ -87,6 +100,7 @@ export class PageScheduler {
       limiter: new Limiter(oneAtATime),
       tenants: new Map(),
       throttle: this.#deps.createThrottle(replica),
+      load: 0,
       last: undefined,
     };
     this.#lanes.set(replica, lane);

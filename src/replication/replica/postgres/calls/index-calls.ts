@@ -1,4 +1,5 @@
-import { decodeCell } from '../../../causality/cell-codec.ts';
+import type { Cell } from '../../../causality/cell.ts';
+import { decodeCell, type CellText } from '../../../causality/cell-codec.ts';
 import { emptyCatalog, type IndexCatalog } from '../../../indexing/definition.ts';
 import type {
   BackfillBatch,
@@ -7,6 +8,7 @@ import type {
   StoredKeyspace,
   TermPage,
   TermPageRequest,
+  TermRow,
 } from '../../index-store.ts';
 import { alone, type CallKind } from '../batching/call-kind.ts';
 import type { Row } from '../connection/connection.ts';
@@ -68,7 +70,7 @@ export function readTermsKind(request: TermPageRequest): Kind<TermPage> {
   const kind = alone({
     name: 'read_terms',
     statement: sql.readTerms,
-    values: [tenant, storageName, after, limit, maxBytes],
+    values: [tenant, storageName, after, limit, maxBytes, request.forBackfill === true],
     reply: (rows) => toTermPage(rows, limit),
   });
   return { ...forTenant(request, kind), incarnationColumn: 0 };
@@ -80,16 +82,32 @@ function toTermPage(result: readonly Row[], limit: number): TermPage {
   const found = result
     .filter(([, key]) => key !== null)
     .sort((a, b) => Number(a[7]) - Number(b[7]));
-  const rows = found.map((row) => {
-    const [, key, digest, terms, siblings, context, outcomes] = row as TermColumns;
-    const cell = decodeCell({ siblings, context, outcomes });
-    return { key, digest: BigInt(digest), terms: decodeTerms(terms), cell };
-  });
+  const rows = found.map((row) => new LazyTermRow(row as TermColumns));
   const isCutByBytes = found.at(-1)?.[8] === true;
   return { rows, exhausted: rows.length < limit && !isCutByBytes, incarnation };
 }
 
 type TermColumns = readonly [string, string, string, string | null, string, string, string];
+
+/** Decodes its cell on first use, because a backfill needs only one replica's copy of each state. */
+class LazyTermRow implements TermRow {
+  readonly key: string;
+  readonly digest: bigint;
+  readonly terms: readonly string[];
+  readonly #text: CellText;
+  #cell: Cell | undefined;
+
+  constructor([, key, digest, terms, siblings, context, outcomes]: TermColumns) {
+    this.key = key;
+    this.digest = BigInt(digest);
+    this.terms = decodeTerms(terms);
+    this.#text = { siblings, context, outcomes };
+  }
+
+  get cell(): Cell {
+    return (this.#cell ??= decodeCell(this.#text));
+  }
+}
 
 export function writeTermsKind(batch: BackfillBatch): Kind<boolean> {
   const { tenant, storageName, version, after, upTo, scanned, incarnation } = batch;

@@ -1,7 +1,7 @@
 import { fullRing } from '../../buckets.ts';
 import { batchInput, type Columns } from './batch-input.ts';
 import { keyspaceColumn } from './digest-statements.ts';
-import { responder, type Statement } from './statements.ts';
+import { responder, trimmedMark, trimmedOutcomes, type Statement } from './statements.ts';
 
 const thisKeyspace = 'tenant = $1 and keyspace = $2';
 
@@ -62,14 +62,16 @@ const termsWithEntries = `(
 export const readTerms: Statement = {
   name: 'quorate_read_terms',
   text: `
-    select ${responder}, p.key, p.digest, ${termsWithEntries}, p.siblings, p.context, p.outcomes, p.nth, p.is_followed
+    select ${responder}, p.key, p.digest, case when $6::bool then p.terms else ${termsWithEntries} end,
+      p.siblings, p.context, p.outcomes, p.nth, p.is_followed
     from replica r left join lateral (
       select * from (
         select s.*, sum(own) over so_far as bytes, row_number() over so_far as nth, lead(true, 1, false) over so_far as is_followed
         from (
-          select key, digest, terms, siblings, context, outcomes,
+          select key, digest, terms, siblings, context, coalesce(nullif(${trimmedOutcomes}, '${trimmedMark}'), '') as outcomes,
             octet_length(siblings) + octet_length(context) + octet_length(outcomes) + coalesce(octet_length(terms), 0) as own
-          from cells where ${byExpression} and ${isListed} and key > $3::text order by ${keyspaceColumn}, key limit $4::int
+          from cells c, (select $6::bool as trims) i
+          where ${byExpression} and ${isListed} and key > $3::text order by ${keyspaceColumn}, key limit $4::int
         ) s window so_far as (order by key rows unbounded preceding)
       ) s where nth = 1 or bytes <= $5::int8
     ) p on true`,
@@ -77,6 +79,8 @@ export const readTerms: Statement = {
 
 const backfilled: Columns = { key: 'text', digest: 'int8', terms: 'text' };
 const backfilledKeyspace = 'tenant = $4 and keyspace = $5';
+const positionsIn = (terms: string): string =>
+  `select (unnest(string_to_array(${terms}, E'\\x01')) || E'\\x01' || key) collate "C" as position from outdated`;
 
 /**
  * Advances a backfill and stores its terms. Returns no row if the backfill is not at the expected position. The lock on
@@ -84,6 +88,9 @@ const backfilledKeyspace = 'tenant = $4 and keyspace = $5';
  *
  * The insert always conflicts, because its rows are locked. Unlike an update by `ctid`, it also reaches a row version
  * that is newer than the statement, such as one in which a prepare changed only the promise.
+ *
+ * It writes the entries itself, and turns the trigger off until its transaction ends. Its snapshot has all entries of
+ * an outdated row, because a concurrent write would have brought that row up to date.
  */
 export const writeTerms: Statement = {
   name: 'quorate_write_terms',
@@ -93,18 +100,29 @@ export const writeTerms: Statement = {
         ready = case when $8::text is null then ids else ready end
       where ${backfilledKeyspace} and version = $6::int8 and backfill_after = $7::text
         and (select coalesce(incarnation::text = $10::text, true) from replica)
-      returning 1
+      returning set_config('quorate.writes_entries', 'on', true)
     ),
     locked as materialized (
       select i.*, (
-        select c.digest = i.digest and ${isListed} and c.terms is distinct from i.terms
-        from cells c where ${backfilledKeyspace} and c.key = i.key for update) as is_outdated
+        select case when c.digest = i.digest and ${isListed} and c.terms is distinct from i.terms then coalesce(c.terms, '') end
+        from cells c where ${backfilledKeyspace} and c.key = i.key for update) as old_terms
       from ${batchInput(backfilled)} where exists (select from advanced)
     ),
+    outdated as not materialized (select * from locked where old_terms is not null),
     stored as (
       insert into cells (tenant, keyspace, key, siblings, context, digest, terms)
-      select $4, $5, key, '', '', digest, terms from locked where is_outdated
+      select $4, $5, key, '', '', digest, terms from outdated
       on conflict (tenant, keyspace, key) do update set terms = excluded.terms
+    ),
+    added as (
+      insert into index_entries
+      select $4, $5, position from (${positionsIn('terms')} except ${positionsIn('old_terms')}) as a
+      on conflict do nothing
+    ),
+    removed as (
+      delete from index_entries where ctid = any (array(
+        select (select e.ctid from index_entries e where ${backfilledKeyspace} and e.position = r.position)
+        from (${positionsIn('old_terms')} except ${positionsIn('terms')}) as r))
     )
     select from advanced`,
 };
