@@ -1,5 +1,6 @@
 import { retentionUs, withoutRecordsUpTo } from '../../causality/record-retention.ts';
 import type { Token } from '../../placement/token.ts';
+import { charsOf } from '../../replica/guard/traffic.ts';
 import type { CellRef, Replica } from '../../replica/replica.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
@@ -31,7 +32,9 @@ interface TrimRequest {
 }
 
 const callTimeoutMs = 10_000;
-const pageKeys = keysAtOnce(128);
+const pageKeys = { first: 8, max: keysAtOnce(128) };
+/** Pages of large values are shorter, because their reads count against the tenant's in-flight limit. */
+const pageChars = 1_048_576;
 
 /**
  * Removes expired idempotency records from keys that are not being written (docs/internals/unknown-outcomes.md).
@@ -63,17 +66,19 @@ export class RecordTrimmer {
     };
     for (const [replica, reported] of tokens) {
       const sorted = [...new Set(reported)].sort((a, b) => a - b);
-      for (let start = 0; start < sorted.length && this.mayTrim(keyspace); start += pageKeys) {
+      for (let length = pageKeys.first; sorted.length > 0 && this.mayTrim(keyspace);) {
         const startMs = clock.monotonicMs();
-        const page = sorted.slice(start, start + pageKeys);
+        const page = sorted.splice(0, length);
         const keys = (await this.#keysAt(keyspace, replica, page).catch(skip)) ?? [];
         const results = await Promise.all(
           keys.map((key) => this.#trimKey(keyspace, key, upToUs).catch(skip)),
         );
-        metrics.antiEntropyKeys.inc({ kind: 'trimmed' }, results.filter(Boolean).length);
+        const sizes = results.filter((chars) => chars !== undefined);
+        metrics.antiEntropyKeys.inc({ kind: 'trimmed' }, sizes.length);
         if (!(await proceed(clock.monotonicMs() - startMs))) return;
         // The obstacle, such as an index build, probably affects the other pages too.
-        if (!results.includes(true)) break;
+        if (sizes.length === 0) break;
+        length = Math.min(4 * length, pageKeys.max, Math.ceil(pageChars / Math.max(...sizes)));
       }
     }
   }
@@ -85,27 +90,32 @@ export class RecordTrimmer {
   ): Promise<readonly string[]> {
     const tokens = page.map((from) => ({ from, to: from + 1 }));
     // Keys can share a token.
-    const request = { tenant, storageName, tokens, limit: 2 * pageKeys };
+    const request = { tenant, storageName, tokens, limit: 2 * page.length };
     const { keys } = await replica.keyDigests(request, deadlineIn(this.#deps.clock, callTimeoutMs));
     return keys.map(({ key }) => key);
   }
 
-  /** Returns true if all primaries trimmed the key. */
-  async #trimKey(keyspace: RepairKeyspace, key: string, upToUs: number): Promise<boolean> {
+  /** Returns the size of the key's values, or undefined unless all primaries trimmed it. */
+  async #trimKey(
+    keyspace: RepairKeyspace,
+    key: string,
+    upToUs: number,
+  ): Promise<number | undefined> {
     const ref = refIn(keyspace, key);
     // Hints come first, so that the reads see one that is delivered in between.
-    if (await this.#deps.hasHint(ref)) return false;
+    if (await this.#deps.hasHint(ref)) return undefined;
     const options = deadlineIn(this.#deps.clock, callTimeoutMs);
     const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
     const copies = await Promise.all(
       primaries.map(async (replica) => ({ replica, ...(await replica.read(ref, options)) })),
     );
-    if (copies.some(({ digest }) => digest !== copies[0]?.digest)) return false;
+    const [first] = copies;
+    if (!first || copies.some(({ digest }) => digest !== first.digest)) return undefined;
     // After a blind LWW upsert, the digest omits the records, so each primary may have its own.
     const results = copies.map(async ({ replica, cell, digest: expected }) => {
       const next = withoutRecordsUpTo(cell, upToUs);
       return next !== cell && replica.trimRecords(ref, { expected, next }, options);
     });
-    return (await Promise.all(results)).every(Boolean);
+    return (await Promise.all(results)).every(Boolean) ? charsOf(first.cell) : undefined;
   }
 }
