@@ -286,7 +286,11 @@ export class Link implements Replica {
     });
   }
   trimRecords: Replica['trimRecords'] = (ref, request, { deadlineMs }) => {
-    const act = (to: Replica, options: CallOptions) => to.trimRecords(ref, request, options);
+    const act = async (to: Replica, options: CallOptions) => {
+      const isTrimmed = await to.trimRecords(ref, request, options);
+      countPath('background trims', Number(isTrimmed));
+      return isTrimmed;
+    };
     return this.#send({ name: 'trim', key: ref.key, deadlineMs, writes: true, lane: 'hints', act });
   };
   listDeadCells(
