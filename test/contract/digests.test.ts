@@ -155,6 +155,22 @@ describe.each([
     expect(isTrimmable).toBe(isDue);
   });
 
+  test.each([
+    ['once', false],
+    ['total', true],
+  ])('report whether a counter with a part of the kind %s can be trimmed', async (kind, isDue) => {
+    const { siblings, context } = next(emptyCell);
+    const parts = { dots: [], runs: [], more: [{ at: '/n', kind }] };
+    await put('k', {
+      siblings: [{ ...siblings[0], parts }],
+      context,
+      outcomes: new Map([['a', record]]),
+    });
+    const request = { tenant: 't', storageName, tokens: fullRing, bucketing: { arcs: 1 } };
+    const buckets = await replica.bucketDigests({ ...request, recordsUpToUs: atUs }, inTime());
+    expect(buckets.get(0).trimmable).toEqual(isDue ? [tokenOf('k')] : undefined);
+  });
+
   test('follow a trim, which needs the expected digest', async () => {
     const cell = next(emptyCell);
     const stored = await put('k', { ...cell, outcomes: new Map([['a', record]]) });

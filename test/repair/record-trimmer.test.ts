@@ -23,6 +23,10 @@ async function open(settings = {}, replicas = 3) {
   };
   return {
     ...{ bench, holders, cells, get, skipTo },
+    async write(kind, args) {
+      await bench.run(gateway.store[kind](me, { ...at, ...args }, {}));
+      await bench.quiet();
+    },
     ref: bench.place(keyspace, at.key).ref,
     records: () => cells().map((cell) => cell.outcomes?.size ?? 0),
     logged: () =>
@@ -130,4 +134,49 @@ test('a consensus write that is repeated after its record was trimmed does not h
   await key.put(0, 'LINEARIZABLE');
   await key.put(1, 'QUORUM', {});
   expect((await key.get()).values).toEqual([task(1), task(0)]);
+});
+
+test('a late consensus retry that would stay hidden is refused, and hides nothing', async () => {
+  const key = await open();
+  await key.put(1, 'LINEARIZABLE');
+  await key.put(2, 'QUORUM', { context: (await key.get()).context });
+  await key.put(3, 'QUORUM', {});
+  await key.roundAt(16);
+  await expect(key.put(1, 'LINEARIZABLE')).rejects.toMatchObject({ code: 'CONFLICT' });
+  expect((await key.get()).values).toEqual([task(3), task(2)]);
+});
+
+test('a counter keeps its records until its next write, so an old context still resets it', async () => {
+  const key = await open({ conflicts: 'MERGE' });
+  const increment = (value) =>
+    key.write('update', {
+      changes: [{ kind: 'increment', path: '/n', value }],
+      idempotencyKey: value,
+    });
+  await increment('1');
+  const { context } = await key.get();
+  await increment('2');
+  await key.roundAt(20);
+  expect(key.records()).toEqual([2, 2, 2]);
+  await key.write('put', { value: '{"n":100}', context });
+  expect((await key.get()).values).toEqual(['{"n":102}']);
+  expect(key.cells().map(({ outcomes }) => [...outcomes.keys()])).toEqual(
+    Array(3).fill(['confirmed']),
+  );
+});
+
+test('nothing is trimmed while a gateway of an older release is connected', async () => {
+  const key = await open();
+  await key.put(1);
+  let levels = [11, 12];
+  for (const { identityStore } of key.holders)
+    Object.assign(identityStore, {
+      excludeLegacyGateways: async () => undefined,
+      connectedLevels: async () => levels,
+    });
+  await key.roundAt(16);
+  expect(key.records()).toEqual([1, 1, 1]);
+  levels = [12];
+  await key.roundAt(17);
+  expect(key.records()).toEqual([0, 0, 0]);
 });

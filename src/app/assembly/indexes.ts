@@ -28,6 +28,7 @@ export function assembleIndexes(
     clock,
     memberCount: () => deps.cluster.members.length,
     requestUs: () => metrics.levels.totalUs,
+    hasActivePeer: () => deps.coordinator.duty.hasActivePeer,
     createThrottle: (replica) =>
       new MoveThrottle({ clock, share: settings.share, members: () => [replica] }),
   });

@@ -27,6 +27,7 @@ import { deadlineIn } from '../../base/runtime/deadline.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
+import { hasOlderGateway } from '../../data/metadata/keyspaces/older-gateways.ts';
 
 export interface RepairSettings {
   /** Interval between anti-entropy passes over a keyspace, cluster-wide. 0 disables them. */
@@ -129,6 +130,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     log,
     metrics,
     hasHint: isHinted,
+    hasOlderGateway: () => hasOlderGateway(deps, cluster, 'modelSafeguards'),
     isStable: (keyspace) =>
       cluster.members.every(({ votes }) => votes) && !isMoving(cluster.topology, keyspace),
   });

@@ -6,11 +6,15 @@ import { attemptsOf, isIdempotencyRecord, type OutcomeRecord, type Outcomes } fr
  *
  * Retries need a record only for a limited time. But it also identifies a duplicate attempt on an unreachable replica,
  * however late that replica returns. A record therefore expires only after it is *confirmed*: all primaries held it,
- * and their attempts were merged. Writes confirm the records of a busy key, and the `RecordTrimmer` removes all others.
+ * and their attempts were merged. Writes confirm the records of a busy key or a counter, and `RecordTrimmer` removes
+ * all others.
  *
  * Regions that are cut off from each other can both acknowledge an attempt. No limit therefore evicts a `regional`
  * record until it is *shared*: a majority in each region held it. Gateways bound their number by refusing writes.
  */
+
+/** The time for which an idempotency record is certain to exist, whatever the clock skew. */
+export const retryPeriodUs = 10 * 60 * 1_000_000;
 
 /** Retries are guaranteed for 10 minutes; the rest allows for clock skew. */
 export const retentionUs = 15 * 60 * 1_000_000;
@@ -128,6 +132,10 @@ export function isConfirmationDue(outcomes: Outcomes, untilUs: number): boolean 
   if (outcomes.size < confirmThreshold) return false;
   const candidates = unconfirmedRecords(outcomes).filter(([, { atUs }]) => atUs <= untilUs);
   return candidates.length >= confirmThreshold;
+}
+
+export function hasOldUnconfirmed(outcomes: Outcomes, untilUs: number): boolean {
+  return unconfirmedRecords(outcomes).some(([, { atUs }]) => atUs <= untilUs - retentionUs);
 }
 
 /** Returns how long a new idempotent write must wait to avoid evicting a record younger than `minRecordAgeUs`, or 0. */

@@ -22,6 +22,8 @@ export const trustMs = { active: 5_000, idle: 7_000 } as const;
  * Like a lease, this only avoids duplicate work. Without heartbeats from others, a gateway is on duty.
  */
 export class ScanDuty {
+  /** True if another gateway was serving requests as of the last `update`. */
+  hasActivePeer = false;
   readonly #clock: Clock;
   #relievedUntilMs = -Infinity;
   #overlapUntilMs = -Infinity;
@@ -42,6 +44,7 @@ export class ScanDuty {
 
   update(own: ScanCandidate, peers: readonly (ScanCandidate & { readonly ageMs: number })[]): void {
     const nowMs = this.#clock.monotonicMs();
+    this.hasActivePeer = peers.some(({ isActive, ageMs }) => isActive && ageMs < trustMs.idle);
     const forMs = own.isActive ? trustMs.active : trustMs.idle;
     // Two gateways may each see an outdated heartbeat in which the other ranks higher, so neither stops at once.
     if (nowMs >= this.#relievedUntilMs) this.#overlapUntilMs = nowMs + trustMs.active;

@@ -3,6 +3,7 @@ import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';
 import { activities, retriedLate } from './retried-late.ts';
 import { caller, Expectations, finalValues, Writer } from './writer.ts';
+import { hasSeparateIncrements } from '../../../src/replication/merging/stored-document.ts';
 
 const expectations = new Expectations();
 const everyMs = 500;
@@ -25,7 +26,8 @@ export const trimmed: Scenario = {
   ...retriedLate,
   name: 'trimmed',
   guarantee: 'idempotency records leave an idle key, but only once no retry or attempt needs them',
-  checker: 'no write is applied twice, and no expired record of a single attempt is left',
+  checker:
+    'no write is applied twice, and no expired record of a single attempt is left, except on a counter',
   setting: { ...retriedLate.setting, antiEntropyEveryMs: everyMs },
   faults: { strand: 6, isolate: 1, oneWay: 1, everyMs: 4_000, lastMs: 6_000 },
   // These stale copies also bring trimmed records back.
@@ -80,6 +82,7 @@ async function writeAndReplace(
 function untrimmed({ servers }: World): readonly string[] {
   return servers.flatMap(({ id, replica }) =>
     [...replica.snapshot()]
+      .filter(([, { cell }]) => !hasSeparateIncrements(cell))
       .filter(([, { cell }]) =>
         [...(cell.outcomes ?? [])].some(
           ([name, { minted, edited }]) => name.startsWith('retryable') && !(minted ?? edited)?.[1],

@@ -18,6 +18,7 @@ import { Link } from './link.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 import { throughShorthands } from '../../support/through-shorthands.ts';
+import { countPath } from '../paths.ts';
 
 /** The gateway was killed, so the request's outcome is unknown. */
 export class GatewayKilled extends Error {}
@@ -25,14 +26,25 @@ export class GatewayKilled extends Error {}
 // Shared by all worlds, because creating them costs more than a run.
 const metrics = createMetrics();
 
-/** Returns the metrics, with a counter that adds the cache's hits to the world's total. */
+/** Returns the metrics, with counters for the cache's hits and the paths taken. */
 function countingHits(world: World): typeof metrics {
   const inc = ({ result }: { result: string }, count = 1): void => {
     if (result === 'validated' || result === 'hit') world.cacheHits += count;
+    if (result === 'declined') countPath('declined by the cache', count);
   };
   const readCacheLookups = { inc } as unknown as typeof metrics.readCacheLookups;
+  const writePaths = { inc: ({ path }) => countPath(`write ${path}`) };
+  const indexBuildAgreements = {
+    inc: ({ source }, count) => countPath(`backfill ${source}`, count),
+  };
   // The shared set would keep every world in memory, because no gateway is closed.
-  return { ...metrics, readCacheLookups, readCacheSizes: new Set() };
+  return {
+    ...metrics,
+    readCacheLookups,
+    writePaths,
+    indexBuildAgreements,
+    readCacheSizes: new Set(),
+  };
 }
 
 /**

@@ -14,6 +14,7 @@ export interface PageSchedulerDeps {
   readonly memberCount: () => number;
   /** Returns the sum of the latencies of this gateway's requests so far. */
   readonly requestUs: () => number;
+  readonly hasActivePeer: () => boolean;
   readonly createThrottle: (replica: GuardedReplica) => Throttle;
 }
 
@@ -40,6 +41,8 @@ const oneAtATime = { maxRunning: 1, maxQueued: 100_000 };
 const idleAfterMs = 2_000;
 /** The load is remembered for a while, because a request counts only when it ends. */
 const loadHalfLifeMs = 500;
+/** The least load to assume while other gateways serve requests, which this one cannot count. */
+const peerLoad = 0.5;
 
 /**
  * Runs backfill pages one at a time on each replica, with pauses in proportion to the load of requests: none on an idle
@@ -73,11 +76,15 @@ export class PageScheduler {
 
   /** The pause for a page comes before the next one, so that a build ends as soon as its last page is stored. */
   async #runThrottled<T extends PageCost>(lane: Lane, page: () => Promise<T>): Promise<T> {
-    const { clock, memberCount, requestUs } = this.#deps;
+    const { clock, memberCount, requestUs, hasActivePeer } = this.#deps;
     const before = { atMs: clock.monotonicMs(), requestUs: requestUs() };
     const { last, throttle } = lane;
     if (!last || clock.monotonicMs() - last.endMs >= idleAfterMs) throttle.reset();
-    else await throttle.wait(last.workedMs * lane.load, last.rows);
+    else
+      await throttle.wait(
+        last.workedMs * Math.max(lane.load, hasActivePeer() ? peerLoad : 0),
+        last.rows,
+      );
     const startMs = clock.monotonicMs();
     let cost: PageCost = { rows: 0, computeMs: 0 };
     try {

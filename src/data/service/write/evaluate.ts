@@ -50,7 +50,7 @@ import {
 import type { Entry, WriteGuard } from '../store.ts';
 import { checkInheritance, mayMoveAsSibling, mayRaceWithCascade } from './cascade-writes.ts';
 import { findEarlierCreation } from './generated-ids.ts';
-import { firstOutcome } from './idempotency.ts';
+import { firstOutcome, lateRetryError, wasReplacedLongAgo } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
 import { isProtectedPut } from './route.ts';
 import { resultOf } from '../../../base/runtime/pauses.ts';
@@ -138,7 +138,16 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
   const refusal = checkExistence(write, before);
   if (refusal) return refusal;
   const change = completeChange(write, before, time);
-  return decideChange({ write, change, before, unseen: unseenVersions(state, change.seen), time });
+  const step = decideChange({
+    write,
+    change,
+    before,
+    unseen: unseenVersions(state, change.seen),
+    time,
+  });
+  const isHidden =
+    retryable && step.kind === 'write' && wasReplacedLongAgo(state, change.writeId, time.nowMs);
+  return isHidden ? refuse(lateRetryError(keyspace.name)) : step;
 }
 
 /**

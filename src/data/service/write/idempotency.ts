@@ -11,11 +11,19 @@ import {
   capacityDelayMs,
   minRecordAgeUs,
   unsharedRecords,
+  retryPeriodUs,
 } from '../../../replication/causality/record-retention.ts';
 import { retryableId } from '../../../replication/causality/write-id.ts';
 import { isDisputed } from '../../../replication/coordinator/write/change.ts';
-import { fencedRetryError, idempotencyMismatchError, StoreError } from '../../../base/errors.ts';
+import {
+  fencedRetryError,
+  idempotencyMismatchError,
+  StoreError,
+  cannot,
+} from '../../../base/errors.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { PI } from '../../../replication/causality/dot.ts';
+import { ballotTimeUs } from '../../../replication/causality/ballot.ts';
 
 /** The identity of a write that has an idempotency key. */
 export interface Retryable {
@@ -102,4 +110,23 @@ export function firstOutcome(
     );
   }
   return outcome;
+}
+
+/**
+ * Reports whether an ordinary version has replaced an attempt of this consensus write that is too old to be retried.
+ * That version would hide a new attempt too, by its ID, while the attempt would still hide what it replaces.
+ */
+export function wasReplacedLongAgo({ siblings }: Cell, writeId: string, nowMs: number): boolean {
+  return siblings.some(
+    ({ dot, replaces, past }) =>
+      dot.actor !== PI &&
+      replaces?.includes(writeId) &&
+      ballotTimeUs(past?.get(PI) ?? 0) < nowMs * 1_000 - retryPeriodUs,
+  );
+}
+
+export function lateRetryError(keyspace: string): StoreError {
+  const problem =
+    'this idempotency key was used more than 10 minutes ago, by a write that has since been replaced. Read the key, and use a new idempotency key to write again.';
+  return new StoreError('CONFLICT', cannot('write to', keyspace, problem), { keyspace });
 }

@@ -12,9 +12,7 @@ import { satisfiesGroups } from '../region-quorum.ts';
 import { scatter } from '../scatter.ts';
 import { inEveryRegion } from './every-region.ts';
 import { callAll, uncertainError, type UncertainWrite } from './resolve.ts';
-
-/** The time for which an idempotency record is certain to exist, whatever the clock skew. */
-const retryPeriodUs = 10 * 60 * 1_000_000;
+import { retryPeriodUs } from '../../causality/record-retention.ts';
 
 const missingLogs =
   'too few change logs can be read. Call resolveWrite again when more replicas are reachable';

@@ -9,6 +9,7 @@ import {
   sharingId,
   unconfirmedRecords,
   unsharedRecords,
+  hasOldUnconfirmed,
 } from '../../causality/record-retention.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { refName } from '../../replica/cell-ref.ts';
@@ -17,6 +18,7 @@ import type { Deps } from '../deps.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import { satisfiesGroups } from '../region-quorum.ts';
 import { backgroundPlan, finalizeAll } from './final-ranks.ts';
+import { hasSeparateIncrements } from '../../merging/stored-document.ts';
 
 const maxInFlight = 100;
 const timeoutMs = 4_000;
@@ -38,12 +40,16 @@ export class AttemptConfirmer {
   }
 
   /** Starts a confirmation if the written cell needs one. A later write retries a failed one. */
-  confirmIfDue(key: PlacedKey, { outcomes }: Cell): void {
+  confirmIfDue(key: PlacedKey, cell: Cell): void {
+    const { outcomes } = cell;
     if (!outcomes) return;
     const { clock } = this.#deps;
     // Regions that meet again can together exceed `maxOutcomes` with recent records, which must not be evicted.
     const untilUs = Math.floor(clock.nowMs() * 1_000) - (key.regions ? minRecordAgeUs : marginUs);
-    const confirmation = dueConfirmation(key, outcomes, untilUs);
+    const isDue =
+      isConfirmationDue(outcomes, untilUs) ||
+      (hasSeparateIncrements(cell) && hasOldUnconfirmed(outcomes, untilUs));
+    const confirmation = isDue && dueConfirmation(key, outcomes, untilUs);
     if (!confirmation) return;
     this.#start(key, () => this.#confirm(key, confirmation));
   }
@@ -95,7 +101,6 @@ function dueConfirmation(
   outcomes: Outcomes,
   untilUs: number,
 ): Confirmation | undefined {
-  if (!isConfirmationDue(outcomes, untilUs)) return undefined;
   const targets = key.targets.filter(({ replica }) => replica.state === 'UP' && replica.votes);
   if (targets.length === key.targets.length) return { id: confirmationId, targets, untilUs };
   const isUp = (id: string): boolean => targets.some(({ replica }) => replica.id === id);

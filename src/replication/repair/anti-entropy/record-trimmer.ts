@@ -8,6 +8,7 @@ import { keysAtOnce } from '../../../base/runtime/heap.ts';
 import type { Log } from '../../../base/runtime/log.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
 import { refIn, type RepairKeyspace } from './repair-keyspace.ts';
+import { hasSeparateIncrements } from '../../merging/stored-document.ts';
 
 export interface TrimmerDeps {
   readonly clock: Clock;
@@ -15,6 +16,7 @@ export interface TrimmerDeps {
   readonly metrics: Metrics;
   /** Returns true if a hint for the key exists or cannot be ruled out. */
   readonly hasHint: (ref: CellRef) => Promise<boolean>;
+  readonly hasOlderGateway: () => Promise<boolean>;
   /** Returns true if every member votes, and the keyspace is not moving. */
   readonly isStable: (keyspace: RepairKeyspace) => boolean;
 }
@@ -64,8 +66,12 @@ export class RecordTrimmer {
     const skip = (error: unknown): undefined => {
       log.debug({ err: error, keyspace: keyspace.name }, 'could not trim idempotency records');
     };
+    // An older gateway could acknowledge a late retry of a consensus write, and store it as replacing itself.
+    const hasWork = tokens.values().some(({ length }) => length > 0);
+    if (!hasWork || (await this.#deps.hasOlderGateway())) return;
     for (const [replica, reported] of tokens) {
       const sorted = [...new Set(reported)].sort((a, b) => a - b);
+      let untrimmed = 0;
       for (let length = pageKeys.first; sorted.length > 0 && this.mayTrim(keyspace);) {
         const startMs = clock.monotonicMs();
         const page = sorted.splice(0, length);
@@ -76,8 +82,10 @@ export class RecordTrimmer {
         const sizes = results.filter((chars) => chars !== undefined);
         metrics.antiEntropyKeys.inc({ kind: 'trimmed' }, sizes.length);
         if (!(await proceed(clock.monotonicMs() - startMs))) return;
-        // The obstacle, such as an index build, probably affects the other pages too.
-        if (sizes.length === 0) break;
+        // An obstacle that affects this many keys in a row, such as an index build, probably affects the others too.
+        untrimmed = sizes.length === 0 ? untrimmed + page.length : 0;
+        if (untrimmed >= pageKeys.first) break;
+        if (sizes.length === 0) continue;
         length = Math.min(4 * length, pageKeys.max, Math.ceil(pageChars / Math.max(...sizes)));
       }
     }
@@ -111,6 +119,7 @@ export class RecordTrimmer {
     );
     const [first] = copies;
     if (!first || copies.some(({ digest }) => digest !== first.digest)) return undefined;
+    if (hasSeparateIncrements(first.cell)) return undefined;
     // After a blind LWW upsert, the digest omits the records, so each primary may have its own.
     const results = copies.map(async ({ replica, cell, digest: expected }) => {
       const next = withoutRecordsUpTo(cell, upToUs);
