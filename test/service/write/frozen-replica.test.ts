@@ -130,3 +130,15 @@ test('a write that no other replica can take over returns to the stalled one', a
   expect((await timed(send({ ...edit('increment'), idempotencyKey: 'once' }))).code).toBe('OK');
   expect(await thawAndRead()).toEqual(['{"n":2}']);
 });
+
+test.each([760, 780, 800])(
+  'a write that checks for a freeze keeps its timeout of %i ms',
+  async (limitMs) => {
+    const { bench, holders, timed } = await open();
+    freezeAt(holders[0], 'swap', 'frozen');
+    const { ms } = await timed(
+      bench.store.put(me, { ...at, ...put, idempotencyKey: 'once' }, { timeoutMs: limitMs }),
+    );
+    expect(ms).toBeLessThanOrEqual(limitMs);
+  },
+);

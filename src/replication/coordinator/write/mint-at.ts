@@ -94,7 +94,7 @@ async function waitUnlessFrozen(
     if (checkAtMs >= deadlineMs) return withDeadline(clock, outcome, deadlineMs);
     const result =
       (await withDeadline(clock, outcome, checkAtMs)) ??
-      (await Promise.race([outcome, isFrozen(deps, key, args)]));
+      (await withDeadline(clock, Promise.race([outcome, isFrozen(deps, key, args)]), deadlineMs));
     if (result === true) return new FrozenReplicaError(outcome);
     if (result) return result;
   }
