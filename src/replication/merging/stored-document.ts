@@ -117,7 +117,7 @@ export function countedPaths({ parts }: Sibling): readonly string[] {
   return more.flatMap(({ kind, at }) => (kind === 'total' || kind === 'once' ? at : []));
 }
 
-/** Reports whether an increment is still a part of its own, which depends on its idempotency record. */
+/** Reports whether an increment is still a separate part, which depends on its idempotency record. */
 export function hasSeparateIncrements({ siblings }: Cell): boolean {
   return siblings.some(({ parts }) =>
     parts?.more?.some((part) => (part as StoredPart).kind === 'once'),

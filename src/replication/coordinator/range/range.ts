@@ -265,7 +265,7 @@ class RangeMerge {
       stored: source.stored(key) ?? absentCell,
     }));
     const { cell, behind } = converge(copies, this.#placed.convergence);
-    // The join of trimmed cells only tells the page how much room to expect.
+    // The join of trimmed cells is used only to estimate the row's size.
     if (needFullRead(copies)) {
       // The second read may leave out the replica that differs.
       this.#deps.repair.schedule(this.#placed.placeKey(key), Promise.resolve(copies));
