@@ -30,10 +30,11 @@ const put = (key, value, more = '') =>
     `put(keyspace: "tasks", key: "${key}", value: ${value}, overwrite: true, consistency: ALL ${more}) { writeId }`,
   );
 
-/** `next` returns `+key`, `-key`, another event's type, or an error's message. */
+/** `next` returns `+key`, `-key`, a gap's reason, another event's type, or an error's message. */
 function subscribe(args) {
   const query = `subscription { event: changes(keyspace: "tasks", consistency: ALL, ${args}) { __typename
-    ... on EntryChanged { cursor entry { key } } ... on EntryLeft { cursor key } ... on FeedBookmark { cursor } } }`;
+    ... on EntryChanged { cursor entry { key } } ... on EntryLeft { cursor key } ... on FeedBookmark { cursor }
+    ... on FeedGap { reason } } }`;
   const results = client.iterate({ query });
   const stream = {
     cursor: undefined,
@@ -46,9 +47,9 @@ function subscribe(args) {
       (error) => ({ errors: error }),
     );
     if (errors) return errors[0].message;
-    const { __typename, cursor, entry, key } = data.event;
+    const { __typename, cursor, entry, key, reason } = data.event;
     stream.cursor = cursor;
-    return entry ? `+${entry.key}` : key ? `-${key}` : __typename;
+    return entry ? `+${entry.key}` : key ? `-${key}` : (reason ?? __typename);
   }
   return stream;
 }

@@ -105,6 +105,28 @@ describe('a key whose only matching sibling expires', () => {
   );
 });
 
+test.each([
+  ['an unconfirmed write holds the cursor back', 0, ['r2']],
+  ["the replicas report it before the gateway's clock does", -1_500, []],
+])('an expiry that was sent causes no later gap if %s', (_name, skewMs, unreached) =>
+  withIndex(async ({ world, here, there }) => {
+    here.process.skewMs = skewMs;
+    const first = await watch(here, { consistency: 'ALL' });
+    await put(there, 'brief', ada, { ttlSeconds: 2 });
+    await world.sleep(1_700);
+    isolate(world, there, ...unreached);
+    await put(there, 'other', ada, { level: 'QUORUM' });
+    while (!first.log.includes('-brief')) await world.sleep(10);
+    await put(here, 'later', ada);
+    while (!first.log.includes('+later')) await world.sleep(10);
+    await first.close();
+    await world.sleep(settleMs);
+    const resumed = await watch(here, { consistency: 'ALL', after: first.cursor });
+    await world.sleep(settleMs);
+    expect(resumed.reasons).toEqual([]);
+  }),
+);
+
 test('a resumed client learns of a key that expired and was deleted before a replica logged that', () =>
   withIndex(
     async ({ world, here, there }) => {

@@ -5,6 +5,7 @@ import type { Entry } from '../../service/store.ts';
 export interface ExpiriesOptions {
   readonly clock: Clock;
   readonly maxKeys: number;
+  /** Called at each check until the key is watched anew or unwatched. */
   readonly onExpired: (key: string) => void;
   /** Called instead of `onExpired` if a sibling of a key that is not tracked may have expired. */
   readonly onUntracked: () => void;
@@ -24,6 +25,7 @@ export class Expiries {
   #nextMs = Infinity;
   #cancel: Cancel | undefined;
   #isRunning = false;
+  #isChecking = false;
 
   constructor(options: ExpiriesOptions) {
     this.#options = options;
@@ -36,7 +38,7 @@ export class Expiries {
 
   watch({ key, cell, live }: Entry): void {
     const atMs = Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs));
-    this.unwatch(key);
+    this.#expiresAtMs.delete(key);
     if (atMs === Infinity) return;
     if (this.#expiresAtMs.size < this.#options.maxKeys) this.#expiresAtMs.set(key, atMs);
     // A query with this many keys follows the whole keyspace, so the logs cover the expiry of a whole cell.
@@ -51,8 +53,11 @@ export class Expiries {
     if (atMs < this.#nextMs) this.#schedule(atMs);
   }
 
-  unwatch(key: string): void {
+  /** `nowMs` is ahead of the clock if a replica has reported the expiry first. */
+  unwatch(key: string, nowMs: number): void {
+    const wasNext = this.#expiresAtMs.get(key) === this.#nextMs;
     this.#expiresAtMs.delete(key);
+    if (wasNext && this.#nextMs <= nowMs && !this.#isChecking) this.#scheduleNext();
   }
 
   /** No callback runs before this call, or after `close`. */
@@ -77,14 +82,20 @@ export class Expiries {
     this.#cancel = clock.after(delayMs, () => this.#check());
   }
 
-  /** `nextMs` advances only after the callbacks, so that their events' cursors still cover the other expired keys. */
+  /** `nextMs` advances only after the callbacks, because finding it scans all keys. */
   #check(): void {
     const { clock, onExpired, onUntracked } = this.#options;
     const nowMs = clock.nowMs();
     if (this.#untrackedAtMs <= nowMs) return onUntracked();
+    this.#isChecking = true;
     for (const [key, atMs] of [...this.#expiresAtMs]) {
-      if (atMs <= nowMs && this.#expiresAtMs.delete(key)) onExpired(key);
+      if (atMs <= nowMs && this.#expiresAtMs.has(key)) onExpired(key);
     }
+    this.#isChecking = false;
+    this.#scheduleNext();
+  }
+
+  #scheduleNext(): void {
     this.#schedule(
       this.#expiresAtMs.values().reduce((a, b) => Math.min(a, b), this.#untrackedAtMs),
     );

@@ -194,14 +194,12 @@ export class QueryRun {
 
   #currentCursor(): FeedCursor {
     const { clock, hub, holders, epoch, subscribedAtMs } = this.#options;
-    const cursor = this.#progress.cursor({
+    return this.#progress.cursor({
       replicas: holders.replicas,
       nowMs: clock.nowMs(),
       epoch: epoch(),
       subscribedAtMs,
       dispatched: (replica) => hub.dispatchedPosition(replica),
     });
-    const staleAtMs = this.results.nextExpiryMs;
-    return staleAtMs === Infinity ? cursor : { ...cursor, staleAtMs };
   }
 }

@@ -77,16 +77,11 @@ export class ResultSet {
     });
   }
 
-  /** Moves a cursor back until resuming from it covers every update that has not been sent. */
+  /** Makes resuming from a cursor cover every unsent update: moves it back, and adds the time of the next expiry. */
   restrict(current: FeedCursor): FeedCursor {
     const cursor = this.#reads.oldestCursor ?? current;
-    const nextMs = this.nextExpiryMs;
+    const nextMs = this.#hasUntimedKeys ? 0 : this.#expiries.nextMs;
     return nextMs < (cursor.staleAtMs ?? Infinity) ? { ...cursor, staleAtMs: nextMs } : cursor;
-  }
-
-  /** The earliest time (ms since 1970) of an expiry that has not been reported. It is 0 if that is not known. */
-  get nextExpiryMs(): number {
-    return this.#hasUntimedKeys ? 0 : this.#expiries.nextMs;
   }
 
   /**
@@ -257,7 +252,7 @@ export class ResultSet {
     const isSent = this.#sent.get(cell) === 0;
     // Absent keys share one cell.
     if (cell.context.size > 0 && !isBeforeMatch) this.#sent.set(cell, 0);
-    this.#expiries.unwatch(key);
+    this.#expiries.unwatch(key, this.#nowMs);
     if (isPending) this.#entering.set(key, enteringAtUs ?? newestTimeUs(cell));
     else this.#entering.delete(key);
     this.#setVisible(key, false);
