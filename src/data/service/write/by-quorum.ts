@@ -25,7 +25,7 @@ import {
   changedDuringWriteError,
   QuorumReadRequiredError,
 } from '../../../replication/coordinator/write/compose-document.ts';
-import { writeLww } from '../../../replication/coordinator/write/write-lww.ts';
+import { stampFor, writeLww } from '../../../replication/coordinator/write/write-lww.ts';
 import {
   write as mintAndForward,
   type ReplicatedWrite,
@@ -99,6 +99,7 @@ async function readAndStore(
   route: Route,
 ): Promise<AppliedWrite | 'undecided'> {
   const { key } = write;
+  const stampUs = earlyStamp(deps, write);
   const found = startsWithLookUp(route) ? await lookUp(deps, write, route) : undefined;
   if (found?.repeated) return { ...found.repeated, isRepeated: true };
   const checking = found && withPauses(deps.clock, () => findEarlierCreation(write, found.cell));
@@ -111,8 +112,12 @@ async function readAndStore(
   const majorityCell = found?.isLookUpOnly ? undefined : found?.cell;
   const nowMs = deps.clock.nowMs();
   const current = needsState(write) ? await readState(deps, write, majorityCell) : majorityCell;
-  const states = { current, majorityCell, found: found?.cell, nowMs };
+  const states = { current, majorityCell, found: found?.cell, nowMs, stampUs };
   return checkAndStore(deps, write, route, states);
+}
+
+function earlyStamp(deps: Deps, { key, retryable, change }: PreparedWrite): number | undefined {
+  return retryable && key.convergence.isLww ? stampFor(deps, change) : undefined;
 }
 
 function startsWithLookUp({ readFirst }: Route): boolean {
@@ -238,14 +243,17 @@ interface PriorStates {
   readonly found: Cell | undefined;
   /** The one time at which they are evaluated. A record that is found alive must not lose its expiry. */
   readonly nowMs: number;
+  /** An LWW stamp from before the lookup. It precedes any write that follows a read of an attempt that was missed. */
+  readonly stampUs: number | undefined;
 }
 
 async function store(
   deps: Deps,
   write: PreparedWrite,
   { via, plan }: Route,
-  { current, majorityCell, found, nowMs }: PriorStates,
+  states: PriorStates,
 ): Promise<AppliedWrite> {
+  const { current, majorityCell, found, nowMs } = states;
   const { key, keyspace, retryable } = write;
   const replaced = write.replacesCurrent ? current : undefined;
   const guess = found ?? unlessConsensus(current);
@@ -261,7 +269,7 @@ async function store(
   if (current && change.keepExpiry)
     change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));
   if (via === 'quorum') return mintAndForward(deps, key, { plan, change });
-  return storeLww(deps, { ...write, change }, plan, found);
+  return storeLww(deps, { ...write, change }, plan, states);
 }
 
 /** A reader's view of a consensus version can differ from the stored one without changing the digest. */
@@ -273,14 +281,27 @@ async function storeLww(
   deps: Deps,
   write: PreparedWrite,
   plan: Plan,
-  found: Cell | undefined,
+  { found, current, stampUs: earlyUs }: PriorStates,
 ): Promise<AppliedWrite> {
   const { key } = write;
   let { change } = write;
   // Only a global majority's look-up is certain to find an attempt that a read has returned.
   if (change.isRegional && (plan.scope || !isGlobal(key, write.plan)))
     change = { ...change, isProvisional: true };
-  const result = await writeLww(deps, key, { plan, change, expected: key.regions && found });
+  let stampUs = change.isProvisional ? undefined : earlyUs;
+  const stamps = [found, current].flatMap((cell) => [...(cell?.context.values() ?? [])]);
+  if (stampUs !== undefined && stampUs <= Math.max(...stamps)) {
+    // The write must follow what it has read, and its new stamp needs a new lookup.
+    stampUs = stampFor(deps, change);
+    const { repeated } = await lookUpOnMajority(deps, write);
+    if (repeated) return { ...repeated, isRepeated: true };
+  }
+  const result = await writeLww(deps, key, {
+    plan,
+    change,
+    stampUs,
+    expected: key.regions && found,
+  });
   if (result.superseded === false) return result;
   // A version with a later stamp won, so the response shows that version.
   const winner = result.superseded === true ? await readOne(deps, write) : result.superseded;

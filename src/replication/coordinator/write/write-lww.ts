@@ -29,6 +29,8 @@ import { shortageOf, writeReceipt } from './write-receipt.ts';
 interface LwwRequest extends WriteRequest {
   /** The cell that the replicas probably hold. It saves a round trip if the write has an idempotency key. */
   readonly expected?: Cell | undefined;
+  /** An earlier result of `stampFor`. */
+  readonly stampUs?: number | undefined;
 }
 
 type LwwWriteResult = ReplicatedWrite & {
@@ -54,7 +56,7 @@ async function stampAndStore(
   request: LwwRequest,
 ): Promise<LwwWriteResult> {
   // Stamp once, so that a retry after a topology change writes the same version.
-  const cell = stampedCell(deps, request.change);
+  const cell = stampedCell(deps, request.change, request.stampUs);
   return withKeyPlacement(deps, { key, plan: request.plan }, (placed, plan) =>
     storeLww(deps, placed, { ...request, plan, cell }),
   );
@@ -132,11 +134,13 @@ function isWriteOf({ siblings }: Cell, { writeId }: Change): boolean {
   return siblings[0]?.writeId === writeId;
 }
 
-/** Creates the cell with a stamp later than any that this gateway or the writer has seen. */
-function stampedCell(deps: Deps, change: Change): Cell {
-  const seenUs = Math.max(0, ...change.seen.context.values());
+/** Returns a stamp later than any that this gateway or the writer has seen. */
+export function stampFor({ hybridClock }: Deps, { seen }: Change): number {
   // `max(tick, seen + 1)` would give the same stamp to two writes that saw one version from a faster clock.
-  const counter = deps.hybridClock.stampAfter(seenUs);
+  return hybridClock.stampAfter(Math.max(0, ...seen.context.values()));
+}
+
+function stampedCell(deps: Deps, change: Change, counter = stampFor(deps, change)): Cell {
   const version = versionOf(change, { dot: { actor: deps.gatewayId, counter }, nowUs: counter });
   if (!change.isProvisional) return withIdempotencyRecord(createLwwCell(version), change, counter);
   const cell = createLwwCell({ ...version, isProvisional: true });
