@@ -16,7 +16,12 @@ export interface PushHistory {
   readonly states: TenantState[];
   readonly pushes: { user: number; startMs: number; endMs: number; outcome: string }[];
   /** The published schema, and the schemas that have an audit record, after the faults have ended. */
-  final?: { readonly user: number; readonly audited: readonly number[] };
+  final?: {
+    readonly user: number;
+    /** The keyspace of its Note. A model that was removed and added again gets a new one. */
+    readonly note?: string | undefined;
+    readonly audited: readonly number[];
+  };
 }
 
 /**
@@ -39,13 +44,14 @@ export function checkPushes({ states, pushes, final }: PushHistory): Violations 
     ...(Board?.unique.length === 0 ? ['no unique index was enforced'] : []),
   ]);
   if (!final) return ['the final schema was not read'];
-  const { user, audited } = final;
+  const { user, audited, note = 'Note' } = final;
   const closed = { users: [], hasModel: false, unique: [] };
   const open = { users: [user], hasModel: true, unique: [] };
   const wanted = {
+    ...Object.fromEntries(Object.keys(states.at(-1) ?? {}).map((name) => [name, closed])),
     Board: { ...open, unique: [`by${user}`] },
     Task: open,
-    Note: user % 2 === 0 ? open : closed,
+    [note]: user % 2 === 0 ? open : closed,
   };
   for (const [name, state] of Object.entries(wanted)) {
     const found = JSON.stringify(states.at(-1)?.[name] ?? closed);

@@ -23,12 +23,18 @@ export class Pusher {
     for (const gateway of this.#world.gateways) this.at(gateway);
     await this.push(this.#world.gateways[0]!, 1);
     await this.at(this.#world.gateways[0]!).put('Board', 'b', { email: 'e' });
+    const names = new Set(['Board', 'Task']);
     const observe = () => {
-      const names = ['Board', 'Task', 'Note'];
-      this.history.states.push(Object.fromEntries(names.map((name) => [name, this.#held(name)])));
+      this.history.states.push(
+        Object.fromEntries([...names].map((name) => [name, this.#held(name)])),
+      );
     };
     observe();
-    this.#world.onStored = ({ storageName }) => storageName === 'keyspaces' && observe();
+    this.#world.onStored = ({ storageName, key }) => {
+      if (storageName !== 'keyspaces') return;
+      if (key.startsWith('t/')) names.add(key.slice(2));
+      observe();
+    };
   }
 
   /** Returns a gateway's API, and starts its background work if it is new. */
@@ -64,11 +70,12 @@ export class Pusher {
     const { schemas, audited } = this.at(gateway);
     for (let second = 0; second < 150 && (await unfinished.list()).length > 0; second += 1)
       await this.#world.sleep(1_000);
-    const { sdl } = (await schemas.reload('t'))!;
+    const { sdl, compiled } = (await schemas.reload('t'))!;
     const users = this.history.pushes.map(({ user }) => user);
     const hashes = (await audited()).map(({ target }) => target['sha256']);
     this.history.final = {
       user: users.find((user) => schemaOf(user) === sdl)!,
+      note: compiled.models.find(({ name }) => name.startsWith('Note'))?.name,
       audited: users.filter((user) => hashes.includes(hash('sha256', schemaOf(user)))),
     };
   }
