@@ -155,12 +155,9 @@ describe.each([
     expect(isTrimmable).toBe(isDue);
   });
 
-  test.each([
-    ['once', false],
-    ['total', true],
-  ])('report whether a counter with a part of the kind %s can be trimmed', async (kind, isDue) => {
+  test('report that a counter can be trimmed', async () => {
     const { siblings, context } = next(emptyCell);
-    const parts = { dots: [], runs: [], more: [{ at: '/n', kind }] };
+    const parts = { dots: [], runs: [], more: [{ at: '/n', kind: 'once' }] };
     await put('k', {
       siblings: [{ ...siblings[0], parts }],
       context,
@@ -168,7 +165,7 @@ describe.each([
     });
     const request = { tenant: 't', storageName, tokens: fullRing, bucketing: { arcs: 1 } };
     const buckets = await replica.bucketDigests({ ...request, recordsUpToUs: atUs }, inTime());
-    expect(buckets.get(0).trimmable).toEqual(isDue ? [tokenOf('k')] : undefined);
+    expect(buckets.get(0).trimmable).toEqual([tokenOf('k')]);
   });
 
   test('follow a trim, which needs the expected digest', async () => {

@@ -146,23 +146,55 @@ test('a late consensus retry that would stay hidden is refused, and hides nothin
   expect((await key.get()).values).toEqual([task(3), task(2)]);
 });
 
-test('a counter keeps its records until its next write, so an old context still resets it', async () => {
-  const key = await open({ conflicts: 'MERGE' });
-  const increment = (value) =>
+describe('a counter', () => {
+  const increment = (key, value) =>
     key.write('update', {
       changes: [{ kind: 'increment', path: '/n', value }],
       idempotencyKey: value,
     });
-  await increment('1');
-  const { context } = await key.get();
-  await increment('2');
-  await key.roundAt(20);
-  expect(key.records()).toEqual([2, 2, 2]);
-  await key.write('put', { value: '{"n":100}', context });
-  expect((await key.get()).values).toEqual(['{"n":102}']);
-  expect(key.cells().map(({ outcomes }) => [...outcomes.keys()])).toEqual(
-    Array(3).fill(['confirmed']),
-  );
+
+  test('loses its records, and an old context still resets it', async () => {
+    const key = await open({ conflicts: 'MERGE' });
+    await increment(key, '1');
+    const { context } = await key.get();
+    await increment(key, '2');
+    await key.roundAt(20);
+    expect(key.records()).toEqual([0, 0, 0]);
+    await key.write('put', { value: '{"n":100}', context });
+    expect((await key.get()).values).toEqual(['{"n":102}']);
+  });
+
+  test('counts a reused idempotency key although its first swap is lost', async () => {
+    const key = await open({ conflicts: 'MERGE' });
+    await increment(key, '1');
+    await key.roundAt(20);
+    let swaps = 0;
+    for (const holder of key.holders)
+      holder.fate = (call) => (call === 'swap' && swaps++ === 0 ? { afterMs: 1_000 } : undefined);
+    await increment(key, '1');
+    expect((await key.get()).values).toEqual(['{"n":2}']);
+  });
+
+  test('is written once when it is old', async () => {
+    const key = await open({ conflicts: 'MERGE' });
+    await increment(key, '1');
+    await key.skipTo(20);
+    await increment(key, '2');
+    expect(key.logged()).toHaveLength(6);
+  });
+});
+
+test.each([0, 1, 2])('LWW records are trimmed if only primary %i reports them', async (only) => {
+  const key = await open({ conflicts: 'LAST_WRITE_WINS' });
+  await key.put(0);
+  // In Postgres, a blind upsert leaves equal digests on rows with different records.
+  for (const { inner } of key.holders.toSpliced(only, 1))
+    for (const name of ['bucketDigests', 'summarizeKeyspaces']) {
+      const call = inner[name].bind(inner);
+      inner[name] = ({ recordsUpToUs: _, ...request }, options) => call(request, options);
+    }
+  await key.roundAt(16);
+  expect(key.records()).toEqual([0, 0, 0]);
 });
 
 test('nothing is trimmed while a gateway of an older release is connected', async () => {

@@ -6,8 +6,7 @@ import { attemptsOf, isIdempotencyRecord, type OutcomeRecord, type Outcomes } fr
  *
  * Retries need a record only for a limited time. But it also identifies a duplicate attempt on an unreachable replica,
  * however late that replica returns. A record therefore expires only after it is *confirmed*: all primaries held it,
- * and their attempts were merged. Writes confirm the records of a busy key or a counter, and `RecordTrimmer` removes
- * all others.
+ * and their attempts were merged. Writes confirm the records of a busy key, and `RecordTrimmer` removes all others.
  *
  * Regions that are cut off from each other can both acknowledge an attempt. No limit therefore evicts a `regional`
  * record until it is *shared*: a majority in each region held it. Gateways bound their number by refusing writes.
@@ -134,8 +133,18 @@ export function isConfirmationDue(outcomes: Outcomes, untilUs: number): boolean 
   return candidates.length >= confirmThreshold;
 }
 
-export function hasOldUnconfirmed(outcomes: Outcomes, untilUs: number): boolean {
-  return unconfirmedRecords(outcomes).some(([, { atUs }]) => atUs <= untilUs - retentionUs);
+/**
+ * Returns the time of the earliest possible attempt of the write with the record `id`. A missing record alone does not
+ * rule out an attempt, because a document can contain a consensus write without holding its record.
+ */
+export function earliestAttemptUs(
+  outcomes: Outcomes | undefined,
+  id: string,
+  nowUs: number,
+): number {
+  const record = outcomes?.get(id);
+  const mayBeEvicted = !record && (outcomes?.size ?? 0) >= maxOutcomes;
+  return mayBeEvicted ? Infinity : (record?.atUs ?? nowUs) - retryPeriodUs;
 }
 
 /** Returns how long a new idempotent write must wait to avoid evicting a record younger than `minRecordAgeUs`, or 0. */

@@ -1,4 +1,5 @@
-import { compareDots } from '../causality/dot.ts';
+import { compareDots, formatDot } from '../causality/dot.ts';
+import { recordIdOf } from '../causality/write-id.ts';
 import {
   distinctIncrements,
   isSameIncrement,
@@ -41,15 +42,19 @@ export function addIdempotent(
   at: string,
   { amount, id }: { amount: string; id: string },
 ): void {
-  const { dot } = editor.by;
+  const { dot, attemptsFromUs = 0 } = editor.by;
   const partsHere = editor.at(at);
   const own = partsHere.find(
     (part): part is PartOf<'once'> => part.kind === 'once' && compareDots(part.dot, dot) === 0,
   );
   const text = sumOf([own?.text ?? '0', amount]);
+  const others = partsHere.filter((part) => part !== own);
+  const after = others
+    .filter((part) => part.kind === 'once' && recordIdOf(part.id) === recordIdOf(id))
+    .flatMap((part) => (part.dot.counter < attemptsFromUs ? formatDot(part.dot) : []));
   editor.set(at, [
-    ...partsHere.filter((part) => part !== own),
-    { at, dot, kind: 'once', text, id },
+    ...others,
+    { at, dot, kind: 'once', text, id, ...(after.length > 0 && { after }) },
   ]);
 }
 
@@ -59,11 +64,15 @@ export function addIdempotent(
  *
  * Until then, an increment stays separate so that a retry on another replica counts once.
  */
-export function* compactCounters(editor: DocumentEditor): Steps<void> {
+export function* compactCounters(
+  editor: DocumentEditor,
+  { keepsIncrements = false } = {},
+): Steps<void> {
   for (const at of yield* editor.subtree('')) {
     const partsHere = editor.at(at);
     if (partsHere.some((part) => part.kind === 'taken')) foldResets(editor, at);
-    if (partsHere.some((part) => part.kind === 'once')) foldIncrements(editor, at);
+    if (!keepsIncrements && partsHere.some((part) => part.kind === 'once'))
+      foldIncrements(editor, at);
     if (isStepOver(partsHere.length + 1)) yield;
   }
 }
@@ -87,7 +96,7 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
   const counted = due.filter((part) => first.has(part));
   // Folding the attempt that counts also removes its duplicates.
   const isFolded = (part: PartOf<'once'>): boolean =>
-    !first.has(part) && counted.some(({ id }) => isSameIncrement(id, part.id));
+    !first.has(part) && counted.some((other) => isSameIncrement(other, part));
   const remaining = partsHere.filter((part) => part.kind !== 'once' || !isFolded(part));
   editor.set(
     at,

@@ -1,8 +1,14 @@
 /** Removes from a counter the amount that the writer of a `put` has read. */
 import { covers, type VersionVector } from '../causality/version-vector.ts';
-import { recordIdOf } from '../causality/write-id.ts';
 import { StoreError } from '../../base/errors.ts';
-import { counterValue, firstOnceOf, joinSeen, latestReset, sharesOf } from './counter.ts';
+import {
+  attemptsAmong,
+  counterValue,
+  firstOnceOf,
+  joinSeen,
+  latestReset,
+  sharesOf,
+} from './counter.ts';
 import { differenceOf, sumOf } from './decimal.ts';
 import type { Part, PartOf, SeenTotal } from './document.ts';
 import type { DocumentEditor } from './editor.ts';
@@ -110,12 +116,10 @@ function findUnread(
   const { at, parts, text } = node;
   const { basis, hasSeen } = reader;
   const unseen = parts.filter((part) => !hasSeen(part));
-  const seenIds = new Set(
-    parts.flatMap((part) => (part.kind === 'once' && hasSeen(part) ? recordIdOf(part.id) : [])),
-  );
+  const seenAttemptsOf = attemptsAmong(parts.filter(hasSeen));
   const once = unseen
     .filter((part) => part.kind === 'once')
-    .filter(({ id }) => hasRecord(id) || !seenIds.has(recordIdOf(id)));
+    .filter((part) => hasRecord(part.id) || seenAttemptsOf(part).length === 0);
   const totals = unseen.filter((part) => part.kind === 'total');
   // Without its record, a part may be another attempt of an increment that the writer saw.
   const recorded = once.filter(({ id }) => hasRecord(id));

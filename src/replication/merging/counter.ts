@@ -1,4 +1,4 @@
-import { compareDots } from '../causality/dot.ts';
+import { compareDots, formatDot } from '../causality/dot.ts';
 import { recordIdOf } from '../causality/write-id.ts';
 import { sumOf, differenceOf } from './decimal.ts';
 import type { Part, PartOf, SeenIncrement, SeenTotal } from './document.ts';
@@ -45,26 +45,30 @@ export function sharesOf(parts: readonly Part[]): ReadonlyMap<string, Share> {
 
 /** Returns the first attempt of each increment that has an idempotency key. */
 export function distinctIncrements(parts: readonly Part[]): readonly PartOf<'once'>[] {
-  const first = new Map<string, PartOf<'once'>>();
-  for (const part of parts) {
-    if (part.kind !== 'once') continue;
-    const other = first.get(part.id);
-    if (!other || compareDots(part.dot, other.dot) < 0) first.set(part.id, part);
-  }
-  for (const part of first.values()) {
-    const recordId = recordIdOf(part.id);
-    const other = recordId === part.id ? undefined : first.get(recordId);
-    if (other) first.delete(compareDots(part.dot, other.dot) < 0 ? recordId : part.id);
-  }
-  return [...first.values()];
+  const attemptsOf = attemptsAmong(parts);
+  return parts
+    .filter((part) => part.kind === 'once')
+    .filter((part) => attemptsOf(part).every(({ dot }) => compareDots(part.dot, dot) <= 0));
+}
+
+/** Returns a function that finds the attempts of an increment among `parts`. */
+export function attemptsAmong(parts: readonly Part[]): (part: PartOf<'once'>) => readonly Part[] {
+  const byRecord = Map.groupBy(
+    parts.filter((part) => part.kind === 'once'),
+    ({ id }) => recordIdOf(id),
+  );
+  return (part) =>
+    byRecord.get(recordIdOf(part.id))?.filter((other) => isSameIncrement(part, other)) ?? [];
 }
 
 /**
  * Reports whether two `once` parts are attempts of one increment. Their ID is that of the write in a keyspace with
  * regions and otherwise that of its record, so both forms occur if the keyspace changes between two attempts.
  */
-export function isSameIncrement(a: string, b: string): boolean {
-  return a === b || recordIdOf(a) === b || recordIdOf(b) === a;
+export function isSameIncrement(a: PartOf<'once'>, b: PartOf<'once'>): boolean {
+  const isSameId = a.id === b.id || recordIdOf(a.id) === b.id || recordIdOf(b.id) === a.id;
+  const isReuse = a.after?.includes(formatDot(b.dot)) || b.after?.includes(formatDot(a.dot));
+  return isSameId && a.text === b.text && !isReuse;
 }
 
 /** Returns a running total minus the amount that resets have observed. */

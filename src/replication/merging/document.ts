@@ -53,8 +53,16 @@ type Content =
       readonly less?: SeenTotal;
       readonly folded?: readonly [last: number, sum: string, first: number];
     }
-  /** An increment with an idempotency key. It counts once, however many replicas minted it. */
-  | { readonly kind: 'once'; readonly text: string; readonly id: string }
+  /**
+   * An increment with an idempotency key. It counts once, however many replicas minted it. `after` has the dots of the
+   * increments that used the same key before it expired.
+   */
+  | {
+      readonly kind: 'once';
+      readonly text: string;
+      readonly id: string;
+      readonly after?: readonly string[];
+    }
   /**
    * The totals that a reset observed, by actor. Newer values of those totals may still arrive. The reset also removed
    * each actor's parts in `once`, which that actor may be folding into its total.

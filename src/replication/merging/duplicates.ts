@@ -275,9 +275,7 @@ function wasRemoved(
 ): boolean {
   switch (part.kind) {
     case 'once':
-      return !node?.parts.some(
-        (other) => other.kind === 'once' && isSameIncrement(other.id, part.id),
-      );
+      return !node?.parts.some((other) => other.kind === 'once' && isSameIncrement(other, part));
     case 'leaf':
       return !node || startedAfter(node, attempt);
     case 'order':

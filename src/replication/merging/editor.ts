@@ -26,6 +26,8 @@ export interface EditContext {
   readonly once?: string | undefined;
   /** Reports whether the cell still has this idempotency record, in which case its write may still be retried. */
   readonly hasRecord: (id: string) => boolean;
+  /** An increment with this idempotency key and a lower dot counter is an earlier write, not an attempt of this one. */
+  readonly attemptsFromUs?: number | undefined;
 }
 
 export interface PathValue {

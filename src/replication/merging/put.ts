@@ -30,7 +30,8 @@ export function* applyPut(
   { by, basis }: { readonly by: EditContext; readonly basis: Basis | undefined },
 ): Steps<MergingDocument> {
   const editor = yield* DocumentEditor.open(parts, by);
-  yield* compactCounters(editor);
+  // A total would not show which of its increments the writer has read.
+  yield* compactCounters(editor, { keepsIncrements: true });
   const submitted = new Map<string, string>();
   if (value !== null) {
     const tree = yield* parseTreeInSteps(value);

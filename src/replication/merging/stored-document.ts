@@ -1,4 +1,4 @@
-import type { Sibling, Cell } from '../causality/cell.ts';
+import type { Sibling } from '../causality/cell.ts';
 import { compareDots, formatDot, PI, type Dot } from '../causality/dot.ts';
 import type { Annotations, StoredParts } from '../causality/stored-parts.ts';
 import { withDot, emptyVector, type VersionVector } from '../causality/version-vector.ts';
@@ -115,13 +115,6 @@ export function hasContestedLeaf({ parts }: Sibling): boolean {
 export function countedPaths({ parts }: Sibling): readonly string[] {
   const more = (parts?.more ?? []) as readonly StoredPart[];
   return more.flatMap(({ kind, at }) => (kind === 'total' || kind === 'once' ? at : []));
-}
-
-/** Reports whether an increment is still a separate part, which depends on its idempotency record. */
-export function hasSeparateIncrements({ siblings }: Cell): boolean {
-  return siblings.some(({ parts }) =>
-    parts?.more?.some((part) => (part as StoredPart).kind === 'once'),
-  );
 }
 
 function changesList({ kind }: StoredPart): boolean {

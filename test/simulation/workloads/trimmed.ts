@@ -1,9 +1,9 @@
 import type { Store } from '../../../src/data/service/store.ts';
+import { retryPeriodUs } from '../../../src/replication/causality/record-retention.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world/world.ts';
 import { activities, retriedLate } from './retried-late.ts';
 import { caller, Expectations, finalValues, Writer } from './writer.ts';
-import { hasSeparateIncrements } from '../../../src/replication/merging/stored-document.ts';
 
 const expectations = new Expectations();
 const everyMs = 500;
@@ -26,8 +26,7 @@ export const trimmed: Scenario = {
   ...retriedLate,
   name: 'trimmed',
   guarantee: 'idempotency records leave an idle key, but only once no retry or attempt needs them',
-  checker:
-    'no write is applied twice, and no expired record of a single attempt is left, except on a counter',
+  checker: 'every write is applied once, and no expired record of a single attempt is left',
   setting: { ...retriedLate.setting, antiEntropyEveryMs: everyMs },
   faults: { strand: 6, isolate: 1, oneWay: 1, everyMs: 4_000, lastMs: 6_000 },
   // These stale copies also bring trimmed records back.
@@ -41,6 +40,7 @@ export const trimmed: Scenario = {
     for (let round = 0; round < 8 && world.admit(); round += 1) {
       const [retries] = await Promise.all([
         Promise.all(kinds.map((kind) => writeAndReplace(writer, kind, round))),
+        reuseKey(writer, round),
         ...activities.map(({ run }) => run(writer, round)),
       ]);
       await skipNineMinutes(world);
@@ -79,10 +79,37 @@ async function writeAndReplace(
   return () => put('old');
 }
 
+/** Repeats increments whose records are gone, at two levels so that another actor mints them. */
+async function reuseKey(writer: Writer, round: number): Promise<void> {
+  const { world } = writer;
+  const [keyspace, key] = ['documents', `reused ${round % 4}`];
+  const records = () =>
+    world.servers.flatMap(({ replica }) => [
+      ...(replica.snapshot().get(`t\0${keyspace}\0${key}`)?.cell.outcomes?.values() ?? []),
+    ]);
+  if (records().length > 0 || !world.admit()) return;
+  const count = () => (finalValues(world, keyspace, key)[0] as number | undefined) ?? 0;
+  const before = count();
+  const changes = [{ kind: 'increment', path: '', value: '1' }] as const;
+  const [args, level] = [
+    { keyspace, key, changes, idempotencyKey: 'reused' },
+    writer.pick(kinds).level,
+  ];
+  const isAcknowledged = await writer.retry(`increment ${key}`, (store) =>
+    store.update(caller, args, { level }),
+  );
+  // A stale copy may have restored the old record meanwhile, which makes this write a retry.
+  const oldUs = world.gateways[0].assembled.deps.clock.nowMs() * 1_000 - retryPeriodUs;
+  if (!isAcknowledged || round < 4 || records().some(({ atUs }) => atUs < oldUs)) return;
+  expectations.add(
+    world,
+    () => count() !== before + 1 && `${key} went from ${before} to ${count()}`,
+  );
+}
+
 function untrimmed({ servers }: World): readonly string[] {
   return servers.flatMap(({ id, replica }) =>
     [...replica.snapshot()]
-      .filter(([, { cell }]) => !hasSeparateIncrements(cell))
       .filter(([, { cell }]) =>
         [...(cell.outcomes ?? [])].some(
           ([name, { minted, edited }]) => name.startsWith('retryable') && !(minted ?? edited)?.[1],

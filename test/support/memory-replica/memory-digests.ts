@@ -27,7 +27,6 @@ import type {
 import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import type { RowSample, SampleRequest } from '../../../src/replication/replica/size-sampler.ts';
 import type { MemoryRow } from './memory-rows.ts';
-import { hasSeparateIncrements } from '../../../src/replication/merging/stored-document.ts';
 
 /** Implements `DigestSource.bucketDigests`. */
 export function computeBucketDigests(
@@ -49,11 +48,7 @@ export function computeBucketDigests(
 }
 
 function isTrimmable({ cell }: MemoryRow, upToUs: number | undefined): boolean {
-  return (
-    upToUs !== undefined &&
-    withoutRecordsUpTo(cell, upToUs) !== cell &&
-    !hasSeparateIncrements(cell)
-  );
+  return upToUs !== undefined && withoutRecordsUpTo(cell, upToUs) !== cell;
 }
 
 /** Implements `DigestSource.keyDigests`. */

@@ -9,7 +9,6 @@ import {
   sharingId,
   unconfirmedRecords,
   unsharedRecords,
-  hasOldUnconfirmed,
 } from '../../causality/record-retention.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { refName } from '../../replica/cell-ref.ts';
@@ -18,7 +17,6 @@ import type { Deps } from '../deps.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import { satisfiesGroups } from '../region-quorum.ts';
 import { backgroundPlan, finalizeAll } from './final-ranks.ts';
-import { hasSeparateIncrements } from '../../merging/stored-document.ts';
 
 const maxInFlight = 100;
 const timeoutMs = 4_000;
@@ -46,10 +44,8 @@ export class AttemptConfirmer {
     const { clock } = this.#deps;
     // Regions that meet again can together exceed `maxOutcomes` with recent records, which must not be evicted.
     const untilUs = Math.floor(clock.nowMs() * 1_000) - (key.regions ? minRecordAgeUs : marginUs);
-    const isDue =
-      isConfirmationDue(outcomes, untilUs) ||
-      (hasSeparateIncrements(cell) && hasOldUnconfirmed(outcomes, untilUs));
-    const confirmation = isDue && dueConfirmation(key, outcomes, untilUs);
+    const confirmation =
+      isConfirmationDue(outcomes, untilUs) && dueConfirmation(key, outcomes, untilUs);
     if (!confirmation) return;
     this.#start(key, () => this.#confirm(key, confirmation));
   }

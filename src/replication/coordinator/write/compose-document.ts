@@ -13,6 +13,7 @@ import {
 } from '../../causality/cell.ts';
 import type { Dot } from '../../causality/dot.ts';
 import { nextCounter } from '../../causality/minting.ts';
+import { earliestAttemptUs } from '../../causality/record-retention.ts';
 import { includes, withDot } from '../../causality/version-vector.ts';
 import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, cannot, StoreError } from '../../../base/errors.ts';
@@ -292,6 +293,8 @@ function editContextOf(cell: Cell, change: DocumentChange, dot: Dot): EditContex
     // Two regions can acknowledge one idempotency key with different arguments. Both increments must then count.
     once: change.isRegional ? change.writeId : change.retryable?.id,
     hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
+    attemptsFromUs:
+      change.retryable && earliestAttemptUs(cell.outcomes, change.retryable.id, dot.counter),
   };
 }
 

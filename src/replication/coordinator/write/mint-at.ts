@@ -186,7 +186,9 @@ async function pollMintOutcome(
       continue;
     }
     const { cell, emptied } = stored;
-    if (cell.siblings.some((version) => carriesWrite(version, change.writeId)))
+    // Without its record, a version with this ID is from an earlier use of the idempotency key.
+    const lacksRecord = change.retryable && !cell.outcomes?.has(change.retryable.id);
+    if (!lacksRecord && cell.siblings.some((version) => carriesWrite(version, change.writeId)))
       return recoveredMint(cell);
     const { incarnation } = replica;
     // If the row was emptied, the version may have been minted here and handed over since.

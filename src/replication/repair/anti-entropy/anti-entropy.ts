@@ -307,16 +307,20 @@ export class AntiEntropy {
   }
 }
 
-/** Takes each partition's tokens from its first primary. */
+/** Takes each token from one primary. Any of them may be the only one with the records of an LWW key. */
 function trimmableIn(
   keyspace: RepairKeyspace,
   digests: ReadonlyMap<Replica, ReadonlyMap<number, BucketDigest>>,
 ): TrimmableTokens {
+  const taken = new Set<string>();
+  const take = (name: string): boolean => taken.size < taken.add(name).size;
   return new Map(
     [...digests].map(([replica, buckets]) => [
       replica,
       [...buckets].flatMap(([partition, { trimmable = [] }]) =>
-        keyspace.primariesOf(partition)[0] === replica ? trimmable : [],
+        keyspace.primariesOf(partition).includes(replica)
+          ? trimmable.filter((token) => take(`${partition} ${token}`))
+          : [],
       ),
     ]),
   );

@@ -8,7 +8,6 @@ import { keysAtOnce } from '../../../base/runtime/heap.ts';
 import type { Log } from '../../../base/runtime/log.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
 import { refIn, type RepairKeyspace } from './repair-keyspace.ts';
-import { hasSeparateIncrements } from '../../merging/stored-document.ts';
 
 export interface TrimmerDeps {
   readonly clock: Clock;
@@ -103,7 +102,7 @@ export class RecordTrimmer {
     return keys.map(({ key }) => key);
   }
 
-  /** Returns the size of the key's values, or undefined unless all primaries trimmed it. */
+  /** Returns the size of the key's values, or undefined unless it had expired records and has lost them all. */
   async #trimKey(
     keyspace: RepairKeyspace,
     key: string,
@@ -119,12 +118,12 @@ export class RecordTrimmer {
     );
     const [first] = copies;
     if (!first || copies.some(({ digest }) => digest !== first.digest)) return undefined;
-    if (hasSeparateIncrements(first.cell)) return undefined;
     // After a blind LWW upsert, the digest omits the records, so each primary may have its own.
-    const results = copies.map(async ({ replica, cell, digest: expected }) => {
+    const trims = copies.flatMap(({ replica, cell, digest: expected }) => {
       const next = withoutRecordsUpTo(cell, upToUs);
-      return next !== cell && replica.trimRecords(ref, { expected, next }, options);
+      return next === cell ? [] : replica.trimRecords(ref, { expected, next }, options);
     });
-    return (await Promise.all(results)).every(Boolean) ? charsOf(first.cell) : undefined;
+    const isTrimmed = trims.length > 0 && (await Promise.all(trims)).every(Boolean);
+    return isTrimmed ? charsOf(first.cell) : undefined;
   }
 }

@@ -7,6 +7,8 @@ import type { RepairKeyspace } from './repair-keyspace.ts';
 /** The keyspaces of each replica, by ID and then by `nameOf`. A replica that did not respond has `undefined`. */
 export type Survey = ReadonlyMap<string, ReadonlyMap<string, KeyspaceSummary> | undefined>;
 
+type Contents = Pick<KeyspaceSummary, 'rows' | 'digest' | 'isTrimmable' | 'deadSinceMs'>;
+
 const pageLimits = { limit: 100, maxRows: 500 };
 const callTimeoutMs = 5_000;
 
@@ -42,10 +44,7 @@ export async function takeSurvey(
  * Returns the keyspace's summary if the survey shows that a pass would find no difference. Replicas that it left out
  * are ignored, as a pass could not compare them either.
  */
-export function agreedSummary(
-  survey: Survey,
-  keyspace: RepairKeyspace,
-): Pick<KeyspaceSummary, 'rows' | 'isTrimmable' | 'deadSinceMs'> | undefined {
+export function agreedSummary(survey: Survey, keyspace: RepairKeyspace): Contents | undefined {
   const groups = primariesByPartition(keyspace);
   const holders = new Set(groups.flat().map(({ id }) => id));
   const reports = [...holders].filter((id) => survey.has(id)).map((id) => survey.get(id));
@@ -55,7 +54,7 @@ export function agreedSummary(
     return undefined;
   // If the holders have different partitions, equal contents mean that some rows are misplaced.
   return first.rows === 0 || groups.every(({ length }) => length === holders.size)
-    ? first
+    ? ([first, ...others].find(({ isTrimmable }) => isTrimmable) ?? first)
     : undefined;
 }
 
@@ -78,7 +77,7 @@ function primariesByPartition(keyspace: RepairKeyspace): readonly (readonly Repl
   return Array.from({ length: keyspace.partitions }, (_, at) => keyspace.primariesOf(at));
 }
 
-const empty = { rows: 0, digest: '', deadSinceMs: undefined };
+const empty: Contents = { rows: 0, digest: '', deadSinceMs: undefined };
 
 function nameOf({ tenant, storageName }: Pick<KeyspaceSummary, 'tenant' | 'storageName'>): string {
   return `${tenant}\0${storageName}`;

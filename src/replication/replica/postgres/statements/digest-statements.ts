@@ -81,13 +81,12 @@ export function bucketingValues(bucketing: Bucketing): readonly unknown[] {
 /**
  * True if the row `c` has a record that `withoutRecordsUpTo` would remove, and not for a null parameter. It cuts the
  * text before each record's time, which has 16 digits and precedes the members that keep a record. Unlike a cast to
- * `jsonb`, that cannot fail. It leaves out the rows for which `hasSeparateIncrements` holds.
+ * `jsonb`, that cannot fail.
  */
 const hasRecordUpTo = (param: number): string => `
-      case when $${param}::text is not null and octet_length(c.outcomes) > 0 then case when exists (
+      case when $${param}::text is not null and octet_length(c.outcomes) > 0 then exists (
         select from unnest(string_to_array(c.outcomes collate "C", '"atUs":')) as record
-        where left(record, 16) <= $${param}::text and record not like all (array['%"settlement":%', '%"lineage":%', '%],[%']))
-        then c.siblings !~ '"more":\\[.*"kind":"once"' end end`;
+        where left(record, 16) <= $${param}::text and record not like all (array['%"settlement":%', '%"lineage":%', '%],[%'])) end`;
 
 /** The rows of a usual ring segment. */
 const maxTrimmableTokens = 20_000;
