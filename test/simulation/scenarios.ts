@@ -32,7 +32,7 @@ import { oneLww } from './workloads/one-lww.ts';
 import { oneSiblings } from './workloads/one-siblings.ts';
 import { ownership } from './workloads/ownership/ownership.ts';
 import { pushes } from './workloads/pushes.ts';
-import { quorum, quorumPartial } from './workloads/quorum.ts';
+import { quorum, quorumBatches, quorumPartial } from './workloads/quorum.ts';
 import { range } from './workloads/range.ts';
 import { regions } from './workloads/regions/regions.ts';
 import { regionsMoving } from './workloads/regions/regions-moving.ts';
@@ -62,6 +62,7 @@ export const scenarios: readonly Scenario[] = [
   repair,
   quorum,
   quorumPartial,
+  quorumBatches,
   retried,
   retriedLate,
   failover,

@@ -53,6 +53,25 @@ export const quorumPartial: Scenario = {
   clients: readPartialWrites,
 };
 
+/** In a batch of this size, all replicas but one send only digests. */
+export const quorumBatches: Scenario = {
+  ...quorum,
+  name: 'quorum-batches',
+  guarantee: 'QUORUM, in batches of keys',
+  clients: (world) =>
+    Promise.all([order(world, 25), order(world, 25), readBatches(world), readBatches(world)]),
+};
+
+async function readBatches(world: World): Promise<void> {
+  const client = new Client(world, { keyspace, read: 'QUORUM', write: 'QUORUM' });
+  for (let done = 0; done < 24; done += 1) {
+    await client.think(25);
+    // New keys keep the cache from shortening the batch.
+    const others = Array.from({ length: 8 }, () => `absent ${world.newValue()}`);
+    await client.readAmong(client.pick(keys), others);
+  }
+}
+
 async function readPartialWrites(world: World): Promise<void> {
   const { network, gateways } = world;
   const options = { keyspace, read: 'QUORUM', write: 'QUORUM', pages: true } as const;
