@@ -1,13 +1,24 @@
 /** A push rewrites no record, so stored records can have members that their model does not declare. */
 import { elementTexts, memberTexts } from '../../base/json/source.ts';
 import { objectText } from '../../base/json/tree.ts';
+import { memoize } from '../../base/runtime/memoize.ts';
 import { namedTypeOf } from './field-types.ts';
 import type { Field, FieldType, RecordShape } from './model.ts';
 
 /** Returns a record without its undeclared members, at any depth. One that has none is returned as it is. */
 export function declaredRecord(shape: RecordShape, json: string): string {
+  if (json.length <= maxFlatChars && flatRecordOf(shape).test(json)) return json;
   return declaredObject(shape, shape.fields, json);
 }
+
+/** Bounds the stack of the regular expression. */
+const maxFlatChars = 4_096;
+
+/** Matches a record of declared scalars, without allocating. GraphQL names need no escaping. */
+const flatRecordOf = memoize(({ fields }: RecordShape) => {
+  const names = fields.map(({ name }) => name).join('|') || '(?!)';
+  return new RegExp(String.raw`^\{(?:"(?:${names})":(?:"[^"\\]*"|[\w.+-]+)[,}])*$`);
+});
 
 /** Like `declaredRecord`, for a value inside a record. */
 export function declaredValue(shape: RecordShape, type: FieldType, json: string): string {

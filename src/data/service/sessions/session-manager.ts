@@ -1,3 +1,5 @@
+import { LRUCache } from 'lru-cache';
+import { detached } from '../../../base/runtime/detached.ts';
 import type { UnlistedQuorum } from '../../../replication/causality/cell.ts';
 import {
   merge,
@@ -58,6 +60,8 @@ interface FitOptions {
   readonly isLocal?: boolean;
 }
 
+const maxRememberedChars = 512;
+
 /**
  * Tracks what a session has seen from one token to the next.
  *
@@ -67,6 +71,8 @@ interface FitOptions {
 export class SessionManager {
   readonly quorums: SessionQuorums;
   readonly #deps: SessionManagerDeps & EvictionDeps;
+  /** A list passes one token to each of its relations, and to the lookups of their rules. */
+  readonly #verified = new LRUCache<string, { tenant: string; session: Session }>({ max: 256 });
 
   constructor(deps: SessionManagerDeps) {
     this.quorums = new SessionQuorums(deps.cluster);
@@ -75,7 +81,13 @@ export class SessionManager {
 
   /** Throws BAD_USER_INPUT for an invalid token. */
   verify(tenant: string, token: string | undefined): Session {
-    return verifySession(this.#deps.signer, tenant, token);
+    if (token === undefined || token.length > maxRememberedChars)
+      return verifySession(this.#deps.signer, tenant, token);
+    const known = this.#verified.get(token);
+    if (known?.tenant === tenant) return known.session;
+    const session = verifySession(this.#deps.signer, tenant, token);
+    this.#verified.set(detached(token), { tenant, session });
+    return session;
   }
 
   /** Merges several tokens into one. Throws like `verify` and `fitToken`. */
@@ -85,13 +97,13 @@ export class SessionManager {
     timeoutMs: number,
     { unlisted }: JoinOptions = {},
   ): Promise<string> {
-    const sessions = tokens.map((token) => verifySession(this.#deps.signer, tenant, token));
+    const sessions = tokens.map((token) => this.verify(tenant, token));
     const startMs = this.#deps.coordinator.clock.monotonicMs();
     const plan = { need: 1, writeBack: false, startMs, deadlineMs: startMs + timeoutMs };
     const all = sessions.reduce(joinSessions, emptySession);
     if (unlisted === undefined)
       return this.sign(tenant, await this.fitToken(tenant, all, { plan, isLocal: true }));
-    const hidden = verifySession(this.#deps.signer, tenant, unlisted);
+    const hidden = this.verify(tenant, unlisted);
     return this.sign(tenant, await this.#coverUnlisted(tenant, all, { hidden, plan }));
   }
 
