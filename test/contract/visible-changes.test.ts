@@ -224,6 +224,7 @@ const clauses = {
   'accept-statement.ts': ['swap'],
   'digest-statements.ts': ['fillTokens'],
   'index-statements.ts': ['writeTerms', 'writeTerms', 'writeTerms'],
+  'insert-statement.ts': ['swap', 'swap'],
   'retirement-statements.ts': ['retire'],
   'row-copy-statements.ts': ['copyIn'],
   'statements.ts': ['deleteKeyspace'],

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { emptyCell } from '../../src/replication/causality/cell.ts';
 import { acceptKind } from '../../src/replication/replica/postgres/calls/accept-calls.ts';
+import { insertKind } from '../../src/replication/replica/postgres/calls/insert-calls.ts';
 import { callKinds } from '../../src/replication/replica/postgres/calls/cell-calls.ts';
 import { connect } from '../../src/replication/replica/postgres/connection/connection.ts';
 import { sampleKind } from '../../src/replication/replica/postgres/calls/sample-calls.ts';
@@ -75,6 +76,11 @@ const calls = {
   sum: [pageDigestKind([page]), [page]],
   'indexed swap': [indexedSwap, { ...written, ...withTerms, request: { expected: 1n } }],
   'indexed accept': [acceptKind(clock, true), { ...accepted(1n), ...withTerms }],
+  'insert that loses': [insertKind(clock), { ...written, request: {} }],
+  'indexed insert': [
+    insertKind(clock, true),
+    { ...written, ...withTerms, ref: { ...indexed, key: 'new' }, request: {} },
+  ],
   'indexed keepNewest': [indexedKeepNewest, { ...written, ...withTerms }],
   'index scan': [scanKind([entryPage]), [entryPage]],
   'reverse index scan': [scanKind([{ ...entryPage, reverse: true }]), [entryPage]],

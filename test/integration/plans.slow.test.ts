@@ -20,6 +20,7 @@ import {
   bucketDigests,
   keyDigests,
 } from '../../src/replication/replica/postgres/statements/digest-statements.ts';
+import { insertCells } from '../../src/replication/replica/postgres/statements/insert-statement.ts';
 import { exportRows } from '../../src/replication/replica/postgres/statements/row-copy-statements.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
 
@@ -60,9 +61,15 @@ const accepted = [
   ...['text[]', 'text[]', 'text[]', 'int8[]', 'int8[]', 'int8[]', 'int8[]', 'int8[]'],
   ...['text[]', 'bool[]', 'int8', 'text', 'float8'],
 ];
+const inserted = [
+  ...address,
+  ...['float8[]', 'text[]', 'text[]', 'text[]', 'int8[]', 'text[]', 'int8[]', 'int8[]'],
+  ...['int8', 'text[]'],
+];
 const statements = [
   [readCells, [...address, 'int4[]', 'bool[]', 'int4']],
   [swapCells, swapped],
+  [insertCells, inserted],
   [acceptCells, accepted],
   [acceptOneCell, accepted.map((type) => type.replace('[]', ''))],
   [keepNewestCells, [...written, 'int8']],

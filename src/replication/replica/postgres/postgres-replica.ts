@@ -29,6 +29,7 @@ import {
 } from '../replica.ts';
 import type { ReplicaIdentity } from '../identity.ts';
 import { acceptKind, isPlainAccept } from './calls/accept-calls.ts';
+import { ignoreStrayEntry, insertKind, isPlainInsert } from './calls/insert-calls.ts';
 import { Batcher } from './batching/batcher.ts';
 import { alone } from './batching/call-kind.ts';
 import { SharedConnections } from './batching/shared-connections.ts';
@@ -81,6 +82,7 @@ export class PostgresReplica implements Replica {
   readonly #options: PostgresReplicaOptions;
   readonly #kinds: ReturnType<typeof callKinds>;
   readonly #acceptKinds: Record<'plain' | 'indexed', ReturnType<typeof acceptKind>>;
+  readonly #insertKinds: Record<'plain' | 'indexed', ReturnType<typeof insertKind>>;
   readonly #hintKinds: ReturnType<typeof hintKinds>;
   readonly #collectKind: ReturnType<typeof digestCalls.collectKind>;
   readonly #trimKind: ReturnType<typeof digestCalls.trimKind>;
@@ -105,6 +107,10 @@ export class PostgresReplica implements Replica {
     this.#acceptKinds = {
       plain: acceptKind(options.clock),
       indexed: acceptKind(options.clock, true),
+    };
+    this.#insertKinds = {
+      plain: insertKind(options.clock),
+      indexed: insertKind(options.clock, true),
     };
     this.#hintKinds = hintKinds(options.clock);
     this.#collectKind = digestCalls.collectKind(options.clock);
@@ -155,8 +161,14 @@ export class PostgresReplica implements Replica {
       const accept = this.#acceptKinds[terms ? 'indexed' : 'plain'];
       return this.#writes.call(accept, call, deadlineMs).then((done) => done ?? swap());
     }
-    if (request.mintedBy === undefined) return swap();
-    return swap().catch(async (error: unknown) => {
+    const swapping = isPlainInsert(request)
+      ? this.#writes
+          .call(this.#insertKinds[terms ? 'indexed' : 'plain'], call, deadlineMs)
+          .catch(ignoreStrayEntry)
+          .then((done) => done ?? swap())
+      : swap();
+    if (request.mintedBy === undefined) return swapping;
+    return swapping.catch(async (error: unknown) => {
       // The incarnation may have changed on an open connection. Refresh it before the next dot is minted.
       const mayBeNewIncarnation =
         error instanceof ReplicaError &&

@@ -88,8 +88,8 @@ function replies([row]: readonly Row[], calls: readonly SwapCall[]): readonly Re
   return results;
 }
 
-/** If the row matches and has no higher promise, it was locked or the terms are stale. An ordinary swap handles both. */
-function explainNotApplied(text: string | null | undefined, request: SwapRequest): Reply {
+/** If the row matches and has no higher promise, it is locked or empty, or the terms are stale. An ordinary swap decides. */
+export function explainNotApplied(text: string | null | undefined, request: SwapRequest): Reply {
   if (text === null || text === undefined) return undefined;
   const result = explainFailedSwap(parseCell(text) as StoredCell, request);
   return result.status === 'mismatch' && result.current.digest === request.expected

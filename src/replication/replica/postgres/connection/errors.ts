@@ -47,12 +47,16 @@ const classifications: Readonly<Record<string, Classification>> = {
 
 const unclassified: Classification = { fault: 'REFUSED', nothingWritten: false };
 
+/** A unique constraint has aborted the statement. */
+export class DuplicateRowError extends ReplicaError {}
+
 /** Classifies a driver error. `sent` is true if the statement writes and may have reached the server. */
 export function toReplicaError(error: unknown, sent = false): ReplicaError {
   if (error instanceof ReplicaError) return error;
   const code = error instanceof pg.DatabaseError ? error.code : undefined;
   if (code === undefined) return new ReplicaError('DOWN', describe(error), sent);
   if (code === '25006') return new ReadOnlyError(describe(error));
+  if (code === '23505') return new DuplicateRowError('REFUSED', describe(error), false);
   const { fault, nothingWritten } =
     classifications[code] ?? classifications[code.slice(0, 2)] ?? unclassified;
   return new ReplicaError(fault, describe(error), sent && !nothingWritten);
