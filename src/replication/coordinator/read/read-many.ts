@@ -93,7 +93,7 @@ export function groupByReplicas(keys: readonly PlacedKey[]): readonly Group[] {
 /** Cached by identity, because all keys of a partition share one array of targets. */
 const groupIds = new WeakMap<readonly Target[], string>();
 
-function groupIdOf({ targets, regions }: PlacedKey): string {
+export function groupIdOf({ targets, regions }: PlacedKey): string {
   const cached = groupIds.get(targets);
   if (cached !== undefined) return cached;
   const ids = targets.map(({ replica }) => replica.id);

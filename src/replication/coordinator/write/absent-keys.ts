@@ -1,9 +1,8 @@
+import { Gathering } from '../../../base/runtime/gathering.ts';
 import type { Deps } from '../deps.ts';
 import { planForKey, type PlacedKey, type Plan } from '../plan.ts';
-import { groupByReplicas } from '../read/read-many.ts';
+import { groupIdOf } from '../read/read-many.ts';
 import { queryReadQuorum } from '../read/read.ts';
-
-type Results = ReadonlyMap<PlacedKey, Promise<boolean>>;
 
 /**
  * Confirms that keys of one batch were never written, and so hold no earlier attempt. The keys that are asked about
@@ -11,32 +10,17 @@ type Results = ReadonlyMap<PlacedKey, Promise<boolean>>;
  */
 export class AbsentKeys {
   readonly #deps: Deps;
-  #next: { readonly keys: PlacedKey[]; readonly results: Promise<Results> } | undefined;
+  readonly #reads = new Gathering<PlacedKey, boolean>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
   }
 
   /** All keys must have the same plan. Returns false after an error, which the key's own read then reports. */
-  async has(key: PlacedKey, plan: Plan): Promise<boolean> {
-    this.#next ??= { keys: [], results: Promise.resolve().then(() => this.#send(plan)) };
-    this.#next.keys.push(key);
-    return (await this.#next.results).get(key) ?? false;
-  }
-
-  #send(plan: Plan): Results {
-    const results = new Map<PlacedKey, Promise<boolean>>();
-    for (const group of groupByReplicas(this.#next?.keys ?? [])) {
-      const reading = this.#read(group, plan).catch(() => []);
-      group.forEach((key, at) =>
-        results.set(
-          key,
-          reading.then((absent) => absent[at] === true),
-        ),
-      );
-    }
-    this.#next = undefined;
-    return results;
+  has(key: PlacedKey, plan: Plan): Promise<boolean> {
+    return this.#reads.add(groupIdOf(key), key, (keys) =>
+      this.#read(keys, plan).catch(() => keys.map(() => false)),
+    );
   }
 
   async #read(group: readonly [PlacedKey, ...PlacedKey[]], plan: Plan): Promise<boolean[]> {
