@@ -14,9 +14,12 @@ export function withTimeout<T>(
   work: Promise<T>,
   timeoutMs: number,
 ): Promise<T | undefined> {
-  const timeout = Promise.withResolvers<undefined>();
-  const cancel = clock.after(Math.max(0, timeoutMs), () => timeout.resolve(undefined));
-  return Promise.race([work, timeout.promise]).finally(cancel);
+  // Every write comes here twice, and `race` with `finally` would allocate more than twice as many promises.
+  return new Promise((resolve, reject) => {
+    const cancel = clock.after(Math.max(0, timeoutMs), () => resolve(undefined));
+    work.then(cancel, cancel);
+    work.then(resolve, reject);
+  });
 }
 
 /** Like `withTimeout`, with a deadline on the monotonic clock. */

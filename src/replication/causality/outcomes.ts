@@ -1,3 +1,5 @@
+import { memoize } from '../../base/runtime/memoize.ts';
+
 /**
  * The progress of resolving a write with an unknown outcome (docs/internals/unknown-outcomes.md).
  *
@@ -129,18 +131,16 @@ export function isIdempotencyRecord({ settlement, lineage }: OutcomeRecord): boo
   return !settlement && !lineage;
 }
 
-const encodedCache = new WeakMap<Outcomes, string>();
-
 /** Encodes records canonically, as a JSON object with sorted IDs. Returns '' if there are none. */
 export function encodeOutcomes(outcomes: Outcomes | undefined): string {
-  if (!outcomes || outcomes.size === 0) return '';
-  const cached = encodedCache.get(outcomes);
-  if (cached !== undefined) return cached;
-  const sorted = [...outcomes].sort(([a], [b]) => (a < b ? -1 : 1));
-  const text = JSON.stringify(Object.fromEntries(sorted));
-  encodedCache.set(outcomes, text);
-  return text;
+  return outcomes?.size ? encodeRecords(outcomes) : '';
 }
+
+/** Builds no object, for which V8 would create a hidden class with each new ID. */
+const encodeRecords = memoize((outcomes: Outcomes): string => {
+  const encode = (id: string) => `${JSON.stringify(id)}:${JSON.stringify(outcomes.get(id))}`;
+  return `{${[...outcomes.keys()].sort().map(encode).join()}}`;
+});
 
 export function decodeOutcomes(text: string): Outcomes {
   if (text === '') return noOutcomes;

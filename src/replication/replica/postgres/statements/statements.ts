@@ -69,8 +69,12 @@ export const unlessFenced = (inTime: string, oldest: string): string =>
 /** Returned in place of a transaction ID when the fence blocked the write. */
 export const negatedFence = `(select (-epoch)::text from replica)`;
 
-/** Outcomes are logged only if they can hide a version: when a write was fenced or minted twice. */
-export const loggedOutcomes = `case when outcomes <> '' and outcomes ~ '"stage":"fenced"|"(minted|edited)":[^]]*],[[]' then outcomes else '' end`;
+/**
+ * Outcomes are logged only if they can hide a version: when a write was fenced or minted twice. `strpos` spares most
+ * rows the slower pattern.
+ */
+export const loggedOutcomes = `case when (strpos(outcomes, 'fenced') > 0 or strpos(outcomes, '],[') > 0)
+  and outcomes ~ '"stage":"fenced"|"(minted|edited)":[^]]*],[[]' then outcomes else '' end`;
 
 /**
  * Assigns a proposer number to an owner, unless another gateway holds it and was seen in the last day. Returns the
