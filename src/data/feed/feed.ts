@@ -8,6 +8,7 @@ import { BookmarkScheduler } from './subscription/bookmarks.ts';
 import type { ChangesArguments, Feed } from './change-event.ts';
 import { createSubscription, resumedEpoch } from './subscription/create-subscription.ts';
 import { feedLevelOf, readLevelOf } from './subscription/feed-level.ts';
+import { AttemptLinker } from '../../replication/causality/attempt-linker.ts';
 import { FeedMemory } from './feed-memory.ts';
 import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.ts';
 import { Hub } from './hub/hub.ts';
@@ -37,7 +38,8 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   const bookmarks = new BookmarkScheduler(clock, settings.bookmarkMs);
   const moves = new MoveHistory(epoch, deps.moveLog);
   const memory = new FeedMemory(settings.memoryBytes);
-  const shared = { deps, settings, memory, hub, localHub, bookmarks, moves, epoch };
+  const linker = new AttemptLinker();
+  const shared = { deps, settings, memory, linker, hub, localHub, bookmarks, moves, epoch };
   const keyspaces = new KeyspaceWatch({ clock, store, everyMs: settings.keyspacePollMs });
   const searchLimiter = new Limiter(searchLimits);
   const followers = new Set<KeyspaceFollower>();

@@ -39,6 +39,7 @@ interface SiblingHeader {
   readonly past?: Readonly<Record<string, number>>;
   readonly replaces?: readonly string[];
   readonly overtook?: readonly string[];
+  readonly overtookAt?: readonly number[];
   readonly follows?: readonly string[];
   readonly reserves?: Reservation;
   readonly earlier?: readonly (readonly [actor: string, counter: number])[];
@@ -141,6 +142,7 @@ function encodeSibling(sibling: Sibling): string {
     (past?.size ? encodeMember('past', Object.fromEntries(past)) : '') +
     (replaces?.length ? encodeMember('replaces', replaces) : '') +
     encodeMember('overtook', sibling.overtook) +
+    encodeMember('overtookAt', sibling.overtookAt) +
     encodeMember('follows', sibling.follows) +
     encodeMember('reserves', sibling.reserves) +
     encodeMember(
@@ -248,6 +250,7 @@ function toSibling(header: SiblingHeader, value: string | null): Sibling {
     ...(header.past ? { past: new Map(Object.entries(header.past)) } : {}),
     ...(header.replaces ? { replaces: header.replaces } : {}),
     ...(header.overtook ? { overtook: header.overtook } : {}),
+    ...(header.overtookAt ? { overtookAt: header.overtookAt } : {}),
     ...(header.follows ? { follows: header.follows } : {}),
     ...(header.reserves ? { reserves: header.reserves } : {}),
     ...(header.earlier

@@ -56,6 +56,7 @@ import {
   toBriefCell,
   changesOf,
   rowsInRange,
+  toLogged,
   withStoredOutcomes,
   toPage,
   stored,
@@ -458,7 +459,7 @@ export class MemoryReplica implements Replica {
     const isLock = before !== undefined && isLockChange(before.cell, row.cell);
     const isRelisted = isLock && (before.isRetired === true || before.isRelisted === true);
     this.#rows.set(refName(row.ref), { ...row, emptied: before?.emptied ?? 0, isRelisted });
-    this.changes.push({ ref: row.ref, cell: row.cell, ...(isLock && { isLock }) });
+    this.changes.push({ ref: row.ref, cell: toLogged(row.cell), ...(isLock && { isLock }) });
     this.identityStore.recordCommit();
   }
 

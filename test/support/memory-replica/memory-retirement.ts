@@ -7,7 +7,7 @@ import {
   type DeadCell,
   type DeadCellRequest,
 } from '../../../src/replication/replica/retirement.ts';
-import type { MemoryChange, MemoryRow } from './memory-rows.ts';
+import { toLogged, type MemoryChange, type MemoryRow } from './memory-rows.ts';
 
 /** Implements `Retirement.listDeadCells`. */
 export function findDeadCells(
@@ -32,7 +32,7 @@ export function retireRow(
   if (!row || row.isRetired || digestOf(row.cell) !== digest || deletedAtMs(row.cell) === undefined)
     return false;
   rows.set(refName(ref), { ...row, isRetired: true, terms: undefined });
-  if (hasExpired && !row.isRelisted) changes.push({ ref, cell: row.cell, expired: true });
+  if (hasExpired && !row.isRelisted) changes.push({ ref, cell: toLogged(row.cell), expired: true });
   return true;
 }
 

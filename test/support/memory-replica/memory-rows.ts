@@ -5,6 +5,7 @@ import {
   encodeCell,
   storedBytes,
 } from '../../../src/replication/causality/cell-codec.ts';
+import { attemptsOf, type OutcomeRecord } from '../../../src/replication/causality/outcomes.ts';
 import { compareKeys } from '../../../src/replication/placement/key-order.ts';
 import type { IdentityState } from './memory-identity.ts';
 import { refName } from '../../../src/replication/replica/cell-ref.ts';
@@ -52,6 +53,14 @@ export interface MemorySnapshot {
   readonly changes: readonly MemoryChange[];
   readonly identity: IdentityState;
   readonly indexes: ReadonlyMap<string, IndexState>;
+}
+
+/** Matches `loggedOutcomes` in Postgres. */
+export function toLogged(cell: Cell): Cell {
+  const { outcomes, ...rest } = cell;
+  const canHide = (record: OutcomeRecord) =>
+    record.settlement?.stage === 'fenced' || attemptsOf(record).length > 1;
+  return !outcomes || outcomes.values().some(canHide) ? cell : rest;
 }
 
 /** Returns the logged cells of one key, oldest first. */

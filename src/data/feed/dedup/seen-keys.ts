@@ -19,6 +19,8 @@ import { clockSlackUs, newestDotOf, newestTimeUs, storedAtUs } from './newest.ts
 export interface SeenKeysOptions {
   /** The join of the keyspace's conflict policy. */
   readonly join: (a: Cell, b: Cell) => Cell;
+  /** See `AttemptLinker.link`. */
+  readonly link?: ((cell: Cell) => Cell) | undefined;
   /** How many of a key's holders must report a state before it is emitted; undefined emits on the first report. */
   readonly need: ((holders: number) => number) | undefined;
   /** Returns the key's current replicas. Only their reports count toward `need`. */
@@ -147,7 +149,7 @@ export class SeenKeys {
     const existing = this.#records.get(key);
     // The replica reported these versions before it was locked. For a cached key, the report may still confirm a state.
     if (offered.isLock && !existing) return nothing;
-    const cell = withoutIntent(offered.cell);
+    const cell = this.#link(withoutIntent(offered.cell), existing);
     const report = cell === offered.cell ? offered : { ...offered, cell };
     const isKnown = existing !== undefined && this.#subsumes(existing.confirmed, cell);
     // An expired cell with new versions is handled like any other change.
@@ -158,6 +160,13 @@ export class SeenKeys {
       return nothing;
     }
     return this.#screen(key, existing, report) ?? this.#accept(replica, key, report);
+  }
+
+  #link(cell: Cell, existing: KeyState | undefined): Cell {
+    const { link } = this.#options;
+    // The client's state may come from a read, or be older than the linker's memory.
+    if (existing) link?.(existing.confirmed);
+    return link?.(cell) ?? cell;
   }
 
   #accept(replica: string, key: string, report: ReplicaReport): OfferResult {

@@ -1,3 +1,4 @@
+import type { AttemptLinker } from '../../../replication/causality/attempt-linker.ts';
 import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
 import type { Selection } from '../../../replication/indexing/selection.ts';
 import { checkUsable, keyPrefixOf, requireIndex } from '../../service/indexes/index-lookup.ts';
@@ -48,6 +49,7 @@ export interface SharedFeedState {
   readonly deps: FeedDeps;
   readonly settings: FeedSettings;
   readonly memory: FeedMemory;
+  readonly linker: AttemptLinker;
   readonly hub: Hub;
   /** Tails only this region's replicas, so that no event waits for a read of a distant log. */
   readonly localHub: Hub;
@@ -145,16 +147,18 @@ function keepFormerHolders(
 }
 
 function createSeen(
-  { deps, settings, memory }: SharedFeedState,
+  { deps, settings, memory, linker }: SharedFeedState,
   { keyspace, level, latest, args }: Parts,
   ignoreBeforeUs: number,
 ): SeenKeys {
-  const { join, isLww } = policies[keyspace.conflicts];
+  const { join, isLww, merges } = policies[keyspace.conflicts];
   const holders = (key: string) => deps.replicasOf(latest(), key);
   // A resumed subscription has no history either, so it knows earlier writes only if they are reported again.
   const sinceUs = 1000 * deps.clock.nowMs() + clockSlackUs;
   return new SeenKeys({
     join,
+    // Two quorums share a replica, which logs the record of both attempts itself.
+    link: level === 'ONE' && !isLww ? (cell) => linker.link(cell, { merges }) : undefined,
     history: args.reportsSkipped
       ? new MergeHistory({ join, isLww, holders, sinceUs, memory })
       : undefined,

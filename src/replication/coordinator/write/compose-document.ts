@@ -95,10 +95,17 @@ export function* documentOrError(
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
   const version = yield* versionOrError(joined, change, { dot, timesDot, ...mint });
   if (version instanceof Error) return version;
-  const overtook = stored.siblings
-    .filter((sibling) => !mint.start.siblings.includes(sibling))
-    .flatMap((sibling) => [...(sibling.overtook ?? []), sibling.writeId]);
-  const next = overtook.length > 0 ? { ...version, overtook } : version;
+  const batch = stored.siblings.filter((sibling) => !mint.start.siblings.includes(sibling));
+  const overtook = batch.flatMap((sibling) => [...(sibling.overtook ?? []), sibling.writeId]);
+  const overtookAt = batch.flatMap((sibling) => [
+    ...(sibling.overtookAt ?? []),
+    sibling.dot.counter,
+  ]);
+  // The writes of a renewed version were minted under other dots.
+  const isPlain =
+    batch.every((sibling) => !sibling.earlier) && overtookAt.length === overtook.length;
+  const next =
+    batch.length > 0 ? { ...version, overtook, ...(isPlain && { overtookAt }) } : version;
   return write(found ? join(stored, ordinaryPart(found)) : stored, seen, next);
 }
 

@@ -8,7 +8,7 @@ import { MarkLog } from '../../../../src/data/cuts/mark-log.ts';
 import { Marker } from '../../../../src/data/cuts/marker.ts';
 import { Bench } from '../../../support/bench.ts';
 
-/** The change log of a bench's replica. Like that of Postgres, it has no idempotency records. */
+/** The change log of a bench's replica. */
 function logOf(replica, clock) {
   const { changes } = replica.inner;
   const times = changes.map(() => clock.nowMs());
@@ -25,10 +25,7 @@ function logOf(replica, clock) {
       return 'incarnation';
     const start = from.seen ? Number(from.seen) : times.findLastIndex((atMs) => atMs < from) + 1;
     for (let index = Math.max(start, log.trimmed); index < Number(to.seen ?? to); index += 1) {
-      const {
-        ref,
-        cell: { outcomes: _, ...cell },
-      } = changes[index];
+      const { ref, cell } = changes[index];
       if (keyspaces.some((one) => one.tenant === ref.tenant && one.storageName === ref.storageName))
         onRow({ ...ref, cell, seq: index + 1, atMs: times[index] });
     }

@@ -4,7 +4,7 @@ import {
   encodeCell,
   type CellText,
 } from '../../../../replication/causality/cell-codec.ts';
-import type { Cell } from '../../../../replication/causality/cell.ts';
+import { ballotOf, type Cell } from '../../../../replication/causality/cell.ts';
 import { tokenOf } from '../../../../replication/placement/token.ts';
 import type { KeyRequest } from '../../../../replication/replica/digest-source.ts';
 import type { StoredKeyspace } from '../../../../replication/replica/index-store.ts';
@@ -33,6 +33,8 @@ export class CellSpool {
   readonly #selectKeys: StatementSync;
   readonly #selectLast: StatementSync;
   readonly #end: StatementSync;
+  readonly #addOutline: StatementSync;
+  readonly #selectOutlines: StatementSync;
   #ended = 0;
 
   constructor() {
@@ -40,6 +42,8 @@ export class CellSpool {
       pragma journal_mode = off;
       create table states (keyspace text, token integer, key text, source text, ended integer, at real, siblings text, context text, outcomes text);
       create unique index states_in_order on states (keyspace, token, key, source, ended);
+      create table outlines (keyspace text, token integer, key text, ballot real, at real, siblings text, context text);
+      create index outlines_in_order on outlines (keyspace, token, key, ballot);
       begin`);
     // A blind upsert logs no outcomes, although the row keeps them.
     this.#upsert = this.#database.prepare(`
@@ -51,6 +55,10 @@ export class CellSpool {
     const isLast = 'keyspace = ? and token = ? and key = ? and source = ? and ended = 0';
     this.#selectLast = this.#database.prepare(`select * from states where ${isLast}`);
     this.#end = this.#database.prepare(`update states set ended = ? where ${isLast}`);
+    this.#addOutline = this.#database.prepare('insert into outlines values (?, ?, ?, ?, ?, ?, ?)');
+    this.#selectOutlines = this.#database.prepare(
+      'select siblings, context from outlines where keyspace = ? and token = ? and key = ? and at >= ? order by ballot desc',
+    );
     this.#selectKeys = this.#database.prepare(
       'select distinct token, key from states where keyspace = ? and (token, key) > (?, ?) order by token, key limit ?',
     );
@@ -78,6 +86,18 @@ export class CellSpool {
     return rows.map((row) => {
       return { source: row.source, cell: decodeCell(row), atMs: row.at, isLast: row.ended === 0 };
     });
+  }
+
+  /** Keeps a result of `outlineOf`. Unlike a state, it is never replaced. */
+  addOutline(ref: KeyRef, outline: Cell, atMs: number): void {
+    const { siblings, context } = encodeCell(outline);
+    this.#addOutline.run(...columnsOf(ref), ballotOf(outline), atMs, siblings, context);
+  }
+
+  /** Yields the highest ballot first. */
+  *outlines(ref: KeyRef, sinceMs = 0): Generator<Cell> {
+    for (const row of this.#selectOutlines.iterate(...columnsOf(ref), sinceMs))
+      yield decodeCell(row as unknown as CellText);
   }
 
   /** Returns a page of keys, ordered by token and then by their bytes. */

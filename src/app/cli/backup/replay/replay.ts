@@ -3,13 +3,14 @@ import type { AssembledStore } from '../../../assembly/store.ts';
 import { decodeCell } from '../../../../replication/causality/cell-codec.ts';
 import { emptyCell, intentOf, join, type Cell } from '../../../../replication/causality/cell.ts';
 import type { Convergence } from '../../../../replication/causality/convergence.ts';
+import { retentionUs } from '../../../../replication/causality/record-retention.ts';
 import type { CellSource } from '../../../../replication/replica/barrier.ts';
 import { refName, type CellRef } from '../../../../replication/replica/cell-ref.ts';
 import type { StoredKeyspace } from '../../../../replication/replica/index-store.ts';
 import type { LogRow, LogScanner } from '../../../../replication/replica/log-scanner.ts';
 import { Cut, topologyOfCut, type CutPart } from '../../../../data/cuts/cut.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
-import { convergenceOf } from '../../../../data/metadata/policies.ts';
+import { convergenceOf, policies } from '../../../../data/metadata/policies.ts';
 import type { Mark } from '../../../../data/cuts/mark-log.ts';
 import { recordKeyspaceName } from '../../../../data/service/transactions/transaction-records.ts';
 import { keyspaceId } from '../../../../data/topology/range-edits.ts';
@@ -19,9 +20,10 @@ import type { BackupRecord } from '../records.ts';
 import { checkSelection, readBase, type Base, type BaseSelection } from './base.ts';
 import { CellSpool } from './cell-spool.ts';
 import { gapReasons, readWindow } from './log-window.ts';
-import { fromBase, hasSeenAll, isLate, statesAtMark } from './logged-cell.ts';
+import { fromBase, hasSeenAll, isLate, statesAtMark, type KnownState } from './logged-cell.ts';
 import { Reach, type Leg, type Route } from './reach.ts';
 import { decidersIn, historyIn, placing, type KeyHistory } from './topology-history.ts';
+import { outlineOf, withDuplicateRecords, withRetryRecords } from './unlogged-records.ts';
 
 export interface ReplayOptions {
   readonly assembled: AssembledStore;
@@ -80,6 +82,7 @@ interface ReplayedStateOptions {
 }
 
 interface LoadedKeyspace extends StoredKeyspace {
+  readonly conflicts: Keyspace['conflicts'];
   readonly convergence: Convergence;
   readonly historyOf: (key: string) => KeyHistory;
   readonly wasDeciding: (replica: string, row: LogRow) => boolean;
@@ -95,6 +98,8 @@ class ReplayedState {
   /** A scan asks each replica for the same batch of keys. */
   readonly #recent = new LRUCache<string, ReadonlyMap<string, Cell>>({ max: 128 });
   readonly #hasMoves: boolean;
+  /** A write from before this time can no longer be retried. */
+  readonly #retriesSinceMs: number;
   #lacksEarlierRecords = false;
   #laterRecords: Promise<ReadonlyMap<string, Cell>> | undefined;
 
@@ -102,6 +107,7 @@ class ReplayedState {
     const { mark, legs, eras, last } = options.route;
     this.#options = options;
     this.#hasMoves = eras.some((era) => era.topology.move);
+    this.#retriesSinceMs = mark.atMs - retentionUs / 1_000;
     const inMark = legs.flatMap(({ source, to }) =>
       typeof to === 'object' ? { id: source.id, to } : [],
     );
@@ -188,7 +194,13 @@ class ReplayedState {
   }
 
   #putInBase(ref: CellRef, cell: Cell): void {
-    this.#spool.put(ref, { source: fromBase, cell, atMs: this.#options.base.position.atMs });
+    this.#put(ref, { source: fromBase, cell, atMs: this.#options.base.position.atMs });
+  }
+
+  #put(ref: CellRef, state: Omit<KnownState, 'isLast'>): void {
+    this.#spool.put(ref, state);
+    const outline = outlineOf(state.cell, state.atMs >= this.#retriesSinceMs);
+    if (outline) this.#spool.addOutline(ref, outline, state.atMs);
   }
 
   /** A row includes the one before, unless the key was purged or handed over in between. Only moves make that matter. */
@@ -198,7 +210,7 @@ class ReplayedState {
     if (this.#hasMoves && isLate(row) && !wasDeciding(source, row)) return;
     const before = this.#hasMoves && this.#spool.last(row, source);
     if (before && !hasSeenAll(convergence, row.cell, before)) this.#spool.preserve(row, source);
-    this.#spool.put(row, { source, cell: row.cell, atMs: row.atMs });
+    this.#put(row, { source, cell: row.cell, atMs: row.atMs });
   }
 
   async #loadFile(records: AsyncIterable<BackupRecord>): Promise<void> {
@@ -239,10 +251,26 @@ class ReplayedState {
     const known = this.#spool
       .get(ref)
       .filter(({ source }) => source === fromBase || holders.has(source));
-    const states = statesAtMark(known, { convergence, tenures });
+    const states = this.#withUnloggedRecords(ref, statesAtMark(known, { convergence, tenures }));
     if (this.#lacksEarlierRecords) for (const cell of states.values()) this.#checkRecordOf(cell);
     this.#recent.set(refName(ref), states);
     return states;
+  }
+
+  #withUnloggedRecords(ref: CellRef, states: ReadonlyMap<string, Cell>): ReadonlyMap<string, Cell> {
+    const { convergence, conflicts } = this.#keyspaceOf(ref);
+    const sinceMs = this.#retriesSinceMs;
+    const complete = (state: Cell): Cell => {
+      const linked =
+        state.siblings.length > 1
+          ? withDuplicateRecords(state, this.#spool.outlines(ref), policies[conflicts])
+          : state;
+      return withRetryRecords(linked, this.#spool.outlines(ref, sinceMs), {
+        ...convergence,
+        sinceUs: sinceMs * 1_000,
+      });
+    };
+    return new Map(states.entries().map(([id, state]) => [id, complete(state)]));
   }
 
   /** Throws if the cell has an intent from before the base whose record may have been trimmed from the logs. */

@@ -1,0 +1,81 @@
+import { expect, test } from '@jest/globals';
+import { restoreRecords } from '../../../../src/app/cli/backup/restore.ts';
+import { me } from '../../../support/bench.ts';
+import { openSite, valuesIn } from './site.ts';
+
+const at = { keyspace: 'k', key: 'x' };
+
+async function open(settings) {
+  const site = openSite();
+  const { bench } = site;
+  const holders = bench.holders(await bench.keyspace(at.keyspace, settings), at.key);
+  const base = await bench.run(site.backUp());
+  return {
+    ...{ bench, holders },
+    /** Sends a write that only one replica stores. */
+    async strand(send) {
+      for (const other of holders.slice(1))
+        other.fate = (call) => (call === 'swap' ? 'refuse' : undefined);
+      holders[0].fate = (call) => (call === 'hint' ? 'refuse' : undefined);
+      await expect(bench.run(send())).rejects.toMatchObject({ code: 'WRITE_UNCERTAIN' });
+      for (const holder of holders) holder.all(holder === holders[0] ? 'down' : undefined);
+    },
+    async replayed() {
+      holders[0].fate = (call) => (call === 'swap' ? 'refuse' : undefined);
+      await bench.clock.advance(5_000);
+      const { atMs } = await bench.run(site.mark());
+      return bench.run(site.backUpAt(base, atMs));
+    },
+  };
+}
+
+async function restore(records) {
+  const site = openSite();
+  await site.bench.clock.advance(60_000);
+  await site.bench.run(restoreRecords(records, site, { selection: {}, onCells: () => 0 }));
+  return site.bench;
+}
+
+const put = ({ store }, n, level) =>
+  store.put(me, { ...at, value: `${n}`, overwrite: true, idempotencyKey: `${n}` }, { level });
+
+async function valuesAt(bench) {
+  const { entry } = await bench.run(bench.store.get(me, at, { level: 'ALL' }));
+  return entry.live.map(({ value }) => value);
+}
+
+test.each([
+  [{ conflicts: 'SIBLINGS' }, 'QUORUM'],
+  [{ conflicts: 'MERGE' }, 'QUORUM'],
+  [{ conflicts: 'MERGE' }, 'LINEARIZABLE'],
+  [{ replication: 'LEADER' }, 'LINEARIZABLE'],
+  [{ conflicts: 'LAST_WRITE_WINS' }, 'QUORUM'],
+])(
+  'in %j at %s, a retry of a write from before the mark changes nothing',
+  async (settings, level) => {
+    const { bench, replayed } = await open(settings);
+    // The first writes share swaps or rounds, and the others outnumber a lineage.
+    await bench.run(Promise.all([0, 1, 2, 3].map((n) => put(bench, n, level))));
+    for (let n = 4; n <= 24; n += 1) await bench.run(put(bench, n, level));
+    const restored = await restore(await replayed());
+    for (const n of [0, 1, 2, 3, 4, 23]) await restored.run(put(restored, n, level));
+    expect(await valuesAt(restored)).toEqual(['24']);
+  },
+);
+
+test('the retry of a consensus write that was logged and lost is applied', async () => {
+  const { bench, strand, replayed } = await open({});
+  await strand(() => put(bench, 1, 'LINEARIZABLE'));
+  await bench.run(put(bench, 2, 'LINEARIZABLE'));
+  const restored = await restore(await replayed());
+  await restored.run(put(restored, 1, 'LINEARIZABLE'));
+  expect(await valuesAt(restored)).toEqual(['1']);
+});
+
+test('a first attempt stays hidden if its retry was replaced', async () => {
+  const { bench, strand, replayed } = await open({});
+  await strand(() => put(bench, 1, 'QUORUM'));
+  const other = bench.addGateway();
+  for (const n of [1, 2]) await bench.run(put(other, n, 'QUORUM'));
+  expect(valuesIn(await replayed()).k).toEqual({ x: 2 });
+});

@@ -1,0 +1,111 @@
+import { describe, expect, test } from '@jest/globals';
+import { finish } from '../../../src/base/runtime/time-slices.ts';
+import { SeenKeys } from '../../../src/data/feed/dedup/seen-keys.ts';
+import { AttemptLinker } from '../../../src/replication/causality/attempt-linker.ts';
+import { decodeCell, encodeCell } from '../../../src/replication/causality/cell-codec.ts';
+import {
+  emptyCell,
+  join,
+  seenNothing,
+  seenOf,
+  visibleVersions,
+} from '../../../src/replication/causality/cell.ts';
+import { compose } from '../../../src/replication/coordinator/write/compose.ts';
+import { mergedVersions } from '../../../src/replication/merging/merged-cell.ts';
+import { edit } from '../../merging/world.ts';
+import { caller, follow, simulated } from '../simulated.ts';
+
+test.each(['SIBLINGS', 'MERGE'])(
+  'with %s, a deletion of the retry removes the first attempt',
+  (conflicts) =>
+    simulated(async (world) => {
+      const [gateway, writer] = world.gateways;
+      const at = { keyspace: 'k', key: 'x' };
+      await world.createKeyspace('t', 'k', { conflicts });
+      await writer.store.get(caller, at, {});
+      const { lines } = await follow(gateway, { keyspace: 'k', consistency: 'ONE' });
+      const put = { ...at, value: '1', idempotencyKey: 'put' };
+      // The first swap isolates its writer, and its replica fails once the subscriber has read it.
+      let stranded;
+      for (const server of world.servers)
+        server.onLogged((refs) => {
+          if (stranded || !refs.some(({ key }) => key === at.key)) return;
+          stranded = server;
+          for (const { id } of world.servers) world.network.cut(writer.name, id);
+        });
+      await expect(writer.store.put(caller, put, {})).rejects.toMatchObject({
+        code: 'WRITE_UNCERTAIN',
+      });
+      await world.sleep(1_000);
+      expect(lines).toEqual(['x=1']);
+      stranded.crash();
+      await gateway.store.put(caller, put, {});
+      await gateway.store.delete(caller, at, {});
+      await world.sleep(1_000);
+      expect(lines.at(-1)).toBe('x=');
+    }),
+);
+
+let nowUs = 1_000;
+
+/** Returns the log row of one swap. */
+function swap(cell, incarnation, ...changes) {
+  const group = changes.map((change, n) => ({
+    change: {
+      writeId: `w${nowUs} ${n}`,
+      value: null,
+      seen: seenNothing,
+      maxSiblings: 9,
+      ...change,
+    },
+  }));
+  const clocks = { clock: { nowMs: () => 0 }, hybridClock: { tick: () => (nowUs += 10) } };
+  const next = finish(compose({ cell }, group, { incarnation, ...clocks })).cell;
+  return decodeCell({ ...encodeCell(next), outcomes: '' });
+}
+
+function lastValues(rows, { merges = false, linker = new AttemptLinker() } = {}) {
+  const seen = new SeenKeys({
+    ...{ join, holders: () => [], maxKeys: 9, maxChars: 1e6, ignoreBeforeUs: 0, nowMs: () => 0 },
+    link: (cell) => linker.link(cell, { merges }),
+  });
+  const { cell } = rows.flatMap((cell) => seen.offer('', 'x', { cell }).emissions ?? []).at(-1);
+  return (merges ? mergedVersions(cell, 0) : visibleVersions(cell)).map(({ value }) => value);
+}
+
+const keyed = { writeId: 'retryable-k-f', retryable: { id: 'retryable-k', fingerprint: 'f' } };
+const put = { ...keyed, value: '1' };
+const replace = (cell) => swap(cell, 'b', { value: '2', seen: seenOf(cell) });
+const update = (...args) => ({ merging: { edits: [edit(...args)], maxValueBytes: 1e6 } });
+
+describe.each(['012', '021', '102', '120', '201', '210'])('log rows in the order %s', (order) => {
+  const ordered = (...rows) => Array.from(order, (at) => rows[at]);
+
+  test('hide a first attempt whose retry was replaced', () => {
+    const [first, retry] = ['a', 'b'].map((actor) => swap(emptyCell, actor, put));
+    expect(lastValues(ordered(first, retry, replace(retry)))).toEqual(['2']);
+  });
+
+  test('undo an edit whose attempts shared their swaps with later writes', () => {
+    const set = { ...keyed, ...update('set', '/x', 1) };
+    const [first, retry] = ['a', 'b'].map((actor) =>
+      swap(emptyCell, actor, set, update('set', `/${actor}`, 1), update('set', '/c', 1)),
+    );
+    const rows = ordered(first, retry, swap(retry, 'b', update('unset', '/x')));
+    expect(JSON.parse(lastValues(rows, { merges: true })[0])).toEqual({ a: 1, b: 1, c: 1 });
+  });
+
+  test('show a write that reuses an expired idempotency key', () => {
+    const first = swap(emptyCell, 'a', put);
+    const replaced = replace(first);
+    expect(lastValues(ordered(first, replaced, swap(replaced, 'c', put)))).toEqual(['1', '2']);
+  });
+});
+
+test('a first attempt that the linker has forgotten is found in the state that was sent', () => {
+  const [first, retry] = ['a', 'b'].map((actor) => swap(emptyCell, actor, put));
+  const linkers = [new AttemptLinker(), new AttemptLinker()];
+  let calls = 0;
+  const linker = { link: (...args) => linkers[Math.min(calls++, 1)].link(...args) };
+  expect(lastValues([first, retry, replace(retry)], { linker })).toEqual(['2']);
+});
