@@ -43,7 +43,7 @@ export class CellSpool {
       create table states (keyspace text, token integer, key text, source text, ended integer, at real, siblings text, context text, outcomes text);
       create unique index states_in_order on states (keyspace, token, key, source, ended);
       create table outlines (keyspace text, token integer, key text, ballot real, at real, siblings text, context text);
-      create index outlines_in_order on outlines (keyspace, token, key, ballot);
+      create index outlines_in_order on outlines (keyspace, token, key, ballot desc, at);
       begin`);
     // A blind upsert logs no outcomes, although the row keeps them.
     this.#upsert = this.#database.prepare(`
@@ -57,7 +57,7 @@ export class CellSpool {
     this.#end = this.#database.prepare(`update states set ended = ? where ${isLast}`);
     this.#addOutline = this.#database.prepare('insert into outlines values (?, ?, ?, ?, ?, ?, ?)');
     this.#selectOutlines = this.#database.prepare(
-      'select siblings, context from outlines where keyspace = ? and token = ? and key = ? and at >= ? order by ballot desc',
+      'select siblings, context from outlines where keyspace = ? and token = ? and key = ? and at >= ? order by ballot desc, at',
     );
     this.#selectKeys = this.#database.prepare(
       'select distinct token, key from states where keyspace = ? and (token, key) > (?, ?) order by token, key limit ?',
@@ -94,7 +94,7 @@ export class CellSpool {
     this.#addOutline.run(...columnsOf(ref), ballotOf(outline), atMs, siblings, context);
   }
 
-  /** Yields the highest ballot first. */
+  /** Yields the highest ballot first, and within a ballot the oldest. */
   *outlines(ref: KeyRef, sinceMs = 0): Generator<Cell> {
     for (const row of this.#selectOutlines.iterate(...columnsOf(ref), sinceMs))
       yield decodeCell(row as unknown as CellText);
