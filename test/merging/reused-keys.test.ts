@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { finish } from '../../src/base/runtime/time-slices.ts';
+import { AttemptLinker } from '../../src/replication/causality/attempt-linker.ts';
 import { decodeCell, encodeCell } from '../../src/replication/causality/cell-codec.ts';
 import { emptyCell, join, seenNothing } from '../../src/replication/causality/cell.ts';
 import { maxOutcomes } from '../../src/replication/causality/record-retention.ts';
@@ -74,4 +75,29 @@ test.each([
   const record = { fingerprint: '', applied: true, atUs: 2 };
   const outcomes = new Map(Array.from({ length }, (_, n) => [`retryable-${n}`, record]));
   expect(valueOf(mint({ ...first, outcomes }, 1, minuteUs, increment(1))).likes).toBe(likes);
+});
+
+const setTitle = { edits: [edit('set', '/title')] };
+const firstUse = () => mint(emptyCell, 0, 1, increment(1));
+
+test('a reused key counts although another replica has missed the trim', () => {
+  const again = mint(withoutRecords(firstUse()), 1, 20 * minuteUs, increment(1));
+  const other = mint(firstUse(), 2, 20 * minuteUs + 1, setTitle);
+  expect(valueOf(join(again, other))).toMatchObject({ likes: 2 });
+});
+
+test('a retry counts once on a busy key that cannot have evicted its record', () => {
+  const older = { fingerprint: '', applied: true, atUs: 0 };
+  const outcomes = new Map(
+    Array.from({ length: maxOutcomes }, (_, n) => [`retryable-${n}`, older]),
+  );
+  const retried = mint({ ...firstUse(), outcomes }, 1, minuteUs, increment(1));
+  expect(valueOf(retried)).toEqual({ likes: 1 });
+});
+
+test('a reader of the logs does not link two uses of a key that was purged in between', () => {
+  const linker = new AttemptLinker();
+  linker.link(withoutRecords(firstUse()), { merges: true });
+  const again = withoutRecords(mint(emptyCell, 1, 3_000 * minuteUs, increment(1)));
+  expect(linker.link(again, { merges: true })).toBe(again);
 });

@@ -2,6 +2,7 @@ import { LRUCache } from 'lru-cache';
 import { smallCacheBytes } from '../../base/runtime/heap.ts';
 import { withOutcome, type Cell, type Sibling } from './cell.ts';
 import { compareDots, PI, type Dot } from './dot.ts';
+import { retentionUs } from './record-retention.ts';
 import { covers, type VersionVector } from './version-vector.ts';
 import { isRetryableId, parseRetryableId } from './write-id.ts';
 
@@ -56,7 +57,9 @@ export class AttemptLinker {
       const [name, dot] = JSON.parse(JSON.stringify([writeId, own.dot])) as [string, Dot];
       this.#attempts.set(name, [...known, { ...own, dot }].slice(-maxAttempts));
     }
-    const concurrent = known.filter(
+    // A purge erases the context that would show an old attempt to be an earlier use.
+    const recent = known.filter(({ dot }) => Math.abs(dot.counter - own.dot.counter) < retentionUs);
+    const concurrent = recent.filter(
       ({ dot, context }) => !covers(own.context, dot) && !covers(context, own.dot),
     );
     return [own, ...concurrent].map(({ dot }) => dot);

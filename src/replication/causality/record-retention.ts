@@ -143,14 +143,19 @@ export function earliestAttemptUs(
   nowUs: number,
 ): number {
   const record = outcomes?.get(id);
-  const mayBeEvicted = !record && (outcomes?.size ?? 0) >= maxOutcomes;
-  return mayBeEvicted ? Infinity : (record?.atUs ?? nowUs) - retryPeriodUs;
+  if (record) return record.atUs - retryPeriodUs;
+  return Math.max(nowUs - retryPeriodUs, nextToEvict(outcomes)?.atUs ?? 0);
+}
+
+/** Returns the record that a new one would displace. Every evicted record is older. */
+function nextToEvict(outcomes: Outcomes | undefined): OutcomeRecord | undefined {
+  if (!outcomes || outcomes.size < maxOutcomes) return undefined;
+  return idempotencyRecords(outcomes).at(-maxOutcomes)?.[1];
 }
 
 /** Returns how long a new idempotent write must wait to avoid evicting a record younger than `minRecordAgeUs`, or 0. */
 export function capacityDelayMs(outcomes: Outcomes | undefined, nowUs: number): number {
-  if (!outcomes || outcomes.size < maxOutcomes) return 0;
-  const [, displaced] = idempotencyRecords(outcomes).at(-maxOutcomes) ?? [];
+  const displaced = nextToEvict(outcomes);
   return displaced ? Math.max(0, Math.ceil((displaced.atUs + minRecordAgeUs - nowUs) / 1_000)) : 0;
 }
 

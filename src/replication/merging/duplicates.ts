@@ -255,7 +255,9 @@ function duplicateAttempts(outcomes: Outcomes): AttemptsByDot {
 function hasUndone({ seen, nodes, lists }: Side, part: Part, attempts: AttemptsByDot): boolean {
   if (covers(seen, part.dot)) return false;
   const dots = attempts.get(formatDot(part.dot)) ?? [];
-  const attempt = dots.find((dot) => covers(seen, dot));
+  // A replica that missed a trim brings back the record of an earlier use of the idempotency key.
+  const isEarlierUse = (dot: Dot) => part.kind === 'once' && part.after?.includes(formatDot(dot));
+  const attempt = dots.find((dot) => covers(seen, dot) && !isEarlierUse(dot));
   if (!attempt) return false;
   if (part.kind === 'element') return !lists.get(part.at)?.has(part.text);
   const node = nodes.get(part.at);
