@@ -126,8 +126,9 @@ async function writeFile(
   if (conflicts > 0) printErr(conflictAdvice);
   if (!error && !stop.isStopped()) return conflicts > 0 ? exitCodes.conflict : exitCodes.ok;
   const doubt = unknown > 0 ? `; ${formatCount(unknown)} more may have been stored` : '';
+  const shortcut = skip + finishedRows > 0 ? `add --skip ${skip + finishedRows}, or ` : '';
   printErr(
-    `Stopped after storing ${formatQuantity(written + kept, 'row')}${doubt}. To resume, add --skip ${skip + finishedRows}, or repeat the command; unchanged keys are not rewritten.\n`,
+    `Stopped after storing ${formatQuantity(written + kept, 'row')}${doubt}. To resume, ${shortcut}repeat the command; unchanged keys are not rewritten.\n`,
   );
   if (error && importId) error.message += `\n${importIdAdvice(importId)}`;
   if (error) throw error;
