@@ -28,7 +28,25 @@ function withFirstResponse() {
   return { link };
 }
 
+/** Takes the digests of a batch to match the cells that another replica has sent. */
+function withUncomparedDigests() {
+  const responses = new WeakMap();
+  const link = (inner) =>
+    withOverrides(inner, {
+      readMany: (refs, options) => responses.set(refs, inner.readMany(refs, options)).get(refs),
+      readDigests: (refs, options) =>
+        (options.omitsAll && responses.get(refs)) || inner.readDigests(refs, options),
+    });
+  return { link };
+}
+
 export const sharedReadControls: readonly Control[] = [
+  {
+    name: 'the digests of a batch are not compared',
+    scenario: 'quorum-batches',
+    violation: /with getMany .* (misses|goes back behind)/,
+    defects: withUncomparedDigests,
+  },
   {
     name: 'a trimmed cell is written back',
     scenario: 'retried-late',
