@@ -18,7 +18,7 @@ async function current(operation: string, field: string, through = edge) {
   return data.it.entry.current;
 }
 
-test("a first attempt that appears after its retry was deleted is neither read nor the feed's final state", async () => {
+test('a first attempt that appears after its retry was deleted is neither read nor sent', async () => {
   const { cluster } = edge;
   const put = `put(${at}, value: 1, idempotencyKey: "once")`;
   await current('mutation', put, await edge.another());
@@ -51,6 +51,7 @@ test("a first attempt that appears after its retry was deleted is neither read n
     const { context } = await current('mutation', put);
     await current('mutation', `delete(${at}, context: "${context}")`);
     await lastTold(null);
+    told.length = 0;
 
     await cluster.query(
       'replica-1',
@@ -58,9 +59,13 @@ test("a first attempt that appears after its retry was deleted is neither read n
        insert into cells select * from away;
        insert into changes (tenant, keyspace, key, siblings, context) select tenant, keyspace, key, siblings, context from away`,
     );
-    await lastTold(1);
     expect((await current('query', `get(${at})`)).value).toBe(null);
-    await lastTold(null);
+    // A gateway that has not seen the retry needs the record of both attempts from the log.
+    const linked = `select key from changes where key = 'k' and outcomes like '%],[%'`;
+    expect(await cluster.query('replica-1', linked)).toContainEqual({ key: 'k' });
+    await current('mutation', `put(${at}, value: 2, overwrite: true)`);
+    await lastTold(2);
+    expect(told.map((event) => event.entry?.current.value)).not.toContain(1);
   } finally {
     await client.dispose();
   }
