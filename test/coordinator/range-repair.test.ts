@@ -2,7 +2,8 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { repairKey } from '../../src/replication/coordinator/range/range-repair.ts';
 import { deadlineIn } from '../../src/base/runtime/deadline.ts';
-import { me } from '../support/bench.ts';
+import { InFlightLimitError } from '../../src/replication/replica/replica.ts';
+import { Bench, me, rejectionOf } from '../support/bench.ts';
 import { RegionBench } from '../support/region-bench.ts';
 
 // An unhandled rejection fails this test, as it would stop a gateway.
@@ -25,6 +26,18 @@ test('a range repair that fails in the first region also handles the failures in
     behind: replicas.map((replica) => ({ replica, stored })),
     needed: replicas.map(({ id, region }) => ({ region, replicas: [id], need: 1 })),
   });
-  expect(await bench.run(repair)).toBeUndefined();
+  expect(await bench.run(repair)).toEqual({ cell: entry.cell, repaired: [] });
   await setImmediate();
+});
+
+test('a range whose write-back the gateway has no room for is overloaded, not late', async () => {
+  const bench = new Bench(3);
+  const keyspace = await bench.keyspace('c', {});
+  const [, ...lagging] = bench.holders(keyspace, 'k');
+  const write = { keyspace: 'c', key: 'k', overwrite: true };
+  await bench.run(bench.store.put(me, { ...write, value: '1' }, { level: 'ALL' }));
+  for (const replica of lagging) replica.swap = () => Promise.reject(new InFlightLimitError());
+  await bench.run(bench.store.put(me, { ...write, value: '2' }, { level: 'ONE' }));
+  const range = bench.store.range(me, { keyspace: 'c', first: 5 }, { level: 'ALL' });
+  expect(await rejectionOf(bench.run(range))).toMatchObject({ code: 'OVERLOADED' });
 });

@@ -20,25 +20,23 @@ export interface KeyRepair {
 }
 
 /**
- * Writes one key back to a quorum. Returns the cell to show and the IDs of the repaired replicas, or undefined if too
- * few replicas accept it.
+ * Writes one key back to a quorum. Returns the cell to show and the IDs of the repaired replicas.
  *
- * If a consensus round or a write resolution is in progress on the key, falls back to `read`, which can wait for that
- * round or finish it.
+ * If too few replicas accept it, falls back to `read`, which can use another replica, finish a consensus round or a
+ * write resolution, and name the cause of a failure.
  */
 export async function repairKey(
   deps: Deps,
   { key, plan, cell, behind, needed }: KeyRepair,
-): Promise<{ cell: Cell; repaired: readonly string[] } | undefined> {
+): Promise<{ cell: Cell; repaired: readonly string[] }> {
   const repaired: string[] = [];
   const repairedCells: Cell[] = [];
-  let isOvertaken: boolean = unresolvedWriteIds(cell, []).length > 0;
-  const joins = isOvertaken
+  const isBeingResolved = unresolvedWriteIds(cell, []).length > 0;
+  const joins = isBeingResolved
     ? []
     : behind.map(async ({ replica, stored }) => {
         const outcome = await joinInto(replica, { ...key, cell, guess: stored }, plan);
         const accepts = outcome.status === 'joined' && descendsFrom(outcome.cell, cell);
-        isOvertaken ||= !accepts;
         if (!accepts) return false;
         repaired.push(replica.id);
         repairedCells.push(outcome.cell);
@@ -53,8 +51,6 @@ export async function repairKey(
     if (need > 0) isRepaired &&= joins.length > 0 && (await atLeast(joins.filter(isInGroup), need));
   }
   if (isRepaired && unresolvedWriteIds(cell, repairedCells).length === 0) return { cell, repaired };
-  // Reread only if a round intervened, or the repair revealed a write that is being resolved.
-  if (!isOvertaken && !isRepaired) return undefined;
   const result = await read(deps, key, plan);
   return { cell: result.cell, repaired };
 }

@@ -302,9 +302,7 @@ class RangeMerge {
   async #repair(key: string, args: Omit<KeyRepair, 'key' | 'plan'>): Promise<Cell> {
     const repair = { ...args, key: this.#placed.placeKey(key), plan: this.#plan };
     const outcome = await repairKey(this.#deps, repair);
-    const result = outcome ? 'met' : 'unreachable';
-    this.#deps.metrics.repairs.inc({ kind: 'write_back', result }, args.behind.length);
-    if (!outcome) throw this.#error('late');
+    this.#deps.metrics.repairs.inc({ kind: 'write_back', result: 'met' }, args.behind.length);
     for (const id of outcome.repaired) this.#repaired.add(id);
     return outcome.cell;
   }
