@@ -5,7 +5,7 @@ import type { Entry } from '../../service/store.ts';
 export interface ExpiriesOptions {
   readonly clock: Clock;
   readonly maxKeys: number;
-  /** Called at each check until the key is watched anew or unwatched. */
+  /** Called at each check until the key is watched again or unwatched. */
   readonly onExpired: (key: string) => void;
   /** Called instead of `onExpired` if a sibling of a key that is not tracked may have expired. */
   readonly onUntracked: () => void;
