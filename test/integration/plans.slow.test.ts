@@ -37,6 +37,8 @@ beforeAll(async () => {
     '-c enable_hashjoin=off -c enable_mergejoin=off -c enable_seqscan=off -c plan_cache_mode=force_generic_plan';
   client = new pg.Client({ connectionString: replica!.url, options: forced });
   await client.connect();
+  // Statistics change plans, so only the tests may gather them.
+  await client.query('alter table cells set (autovacuum_enabled = off)');
 });
 afterAll(async () => {
   await client.end();
@@ -214,7 +216,12 @@ describe('a token range', () => {
     ...[false, true].flatMap((more) => [keyDigests(scope, more), exportRows(scope, more)]),
   ]);
 
-  test('uses the primary key if it is wide and the key range is bounded', async () => {
+  test.each([
+    ['without statistics', ''],
+    ['after a vacuum', 'vacuum cells'],
+    ['with statistics', 'analyze cells'],
+  ])('uses the primary key if it is wide and the key range is bounded, %s', async (_, upkeep) => {
+    await client.query(upkeep);
     const { rows } = await client.query(
       `explain (generic_plan) ${bucketsUpTo(2 ** 31, scopes[1]).text}`,
     );

@@ -21,7 +21,10 @@ const inKeyspace = `(c.tenant || '/' || c.keyspace) = ($1::text || '/' || $2::te
  */
 export const keyspaceColumn = `tenant || '/' || keyspace`;
 
-const byPrimaryKey = 'c.tenant = $1 and c.keyspace = $2';
+const hasToken = 'c.token is not null';
+
+/** Here `is true` keeps the planner off `cells_by_place`, where it would search every keyspace for the tokens. */
+const byPrimaryKey = `c.tenant = $1 and c.keyspace = $2 and (${hasToken}) is true`;
 
 /** A key range is read by primary key only if a pass has at most this many token ranges, since each rereads it. */
 const maxRangesByPrimaryKey = 16;
@@ -29,7 +32,7 @@ const maxRangesByPrimaryKey = 16;
 /** Builds the `where` clause for the parameters of `scopeValues`. `next` is the first unused parameter. */
 export function scopeConditions(
   scope: DigestScope,
-  rows = inKeyspace,
+  rows = `${inKeyspace} and ${hasToken}`,
 ): { name: string; sql: string; next: number } {
   let next = 3;
   const clauses: { name: string; sql: string }[] = [];
@@ -43,7 +46,7 @@ export function scopeConditions(
     add('modulo', (param) => `and c.token % $${param}::int8 = $${param + 1}::int8`, 2);
   return {
     name: clauses.map(({ name }) => `_${name}`).join(''),
-    sql: `${rows} and c.digest <> 0 and c.token is not null ${clauses.map(({ sql }) => sql).join(' ')}`,
+    sql: `${rows} and c.digest <> 0 ${clauses.map(({ sql }) => sql).join(' ')}`,
     next,
   };
 }
@@ -99,14 +102,14 @@ export function bucketDigests(request: BucketRequest, isFullRing: boolean): Stat
   const { keys, tokens, bucketing } = request;
   const byKeys =
     keys !== undefined && (tokens.to - tokens.from) * maxRangesByPrimaryKey >= fullRing.to;
-  const where = scopeConditions(request, byKeys ? byPrimaryKey : inKeyspace);
+  const where = scopeConditions(request, byKeys ? byPrimaryKey : undefined);
   const name = bucketingName(bucketing);
   const param = where.next;
   const upTo = param + bucketingValues(bucketing).length;
   const bound = upTo + 1;
   const between = isFullRing
     ? ''
-    : `and c.token >= $${bound}::int8 and c.token < $${bound + 1}::int8`;
+    : `and (c.token >= $${bound}::int8 and c.token < $${bound + 1}::int8)${byKeys ? ' is true' : ''}`;
   return {
     name: `quorate_buckets_${name}${where.name}${isFullRing ? '_whole' : ''}${byKeys ? '_by_keys' : ''}`,
     text: `
