@@ -327,6 +327,17 @@ test('a session finds its write at ONE, which the witnesses lack', async () => {
     expect(rowsOf(await read(kind, { level, session })).rows[1]).toEqual(['c', { group: 1 }]);
 });
 
+test.each(kinds)('a %s gives up on a slow poll in time to read the replicas', async (kind) => {
+  const { bench, here, read, warm, clock } = await openGroups();
+  await warm(kind);
+  await clock.advance(1);
+  here.gateway.deps.hedging.delayMs = () => 1_000;
+  for (const replica of bench.replicas) replica.only('poll', { afterMs: 3_000 });
+  const { receipt } = await read(kind, { timeoutMs: 1_000 });
+  expect(receipt.validated).toBeUndefined();
+  expect(receipt.elapsedMs).toBeLessThan(1_000);
+});
+
 describe('the reads of one query', () => {
   async function openQuery() {
     const world = await openGroups();

@@ -3,7 +3,7 @@ import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import type { Receipt } from '../../../replication/coordinator/receipt.ts';
 import { StoreError } from '../../../base/errors.ts';
-import { withDeadline } from '../../../base/runtime/deadline.ts';
+import { withDeadline, withTimeout } from '../../../base/runtime/deadline.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { ReadHorizon } from '../store.ts';
 import type { ByteBudget } from './byte-budget.ts';
@@ -111,7 +111,10 @@ export class CacheLookup<T, R> {
     return saved >= costs.call * this.#request.plan.need;
   }
 
-  /** Polls the entries' witnesses. Returns undefined if their latest polls are recent enough. Never rejects. */
+  /**
+   * Polls the entries' witnesses, and leaves half of the remaining time for an ordinary read. Returns undefined if their
+   * latest polls are recent enough. Never rejects.
+   */
   poll(entries: readonly CacheEntry[]): Promise<unknown> | undefined {
     const all = new Set<Witnesses>();
     for (const { witnesses } of entries) if (witnesses) all.add(witnesses);
@@ -128,7 +131,9 @@ export class CacheLookup<T, R> {
     if (polls.length === 0) return undefined;
     if (this.#request.reuse.horizon)
       for (const { receipt } of all) this.cache.logs.pollAhead(receipt, this.#sinceMs);
-    return Promise.all(polls);
+    const { clock } = this.#deps;
+    const leftMs = this.#request.plan.deadlineMs - clock.monotonicMs();
+    return withTimeout(clock, Promise.all(polls), leftMs / 2);
   }
 
   /** Returns the entry's witnesses if their polls have confirmed it, apart from its `changedRows`. */
