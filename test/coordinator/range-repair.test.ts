@@ -10,7 +10,7 @@ import { RegionBench } from '../support/region-bench.ts';
 test('a range repair that fails in the first region also handles the failures in the next', async () => {
   const bench = new RegionBench();
   const keyspace = await bench.keyspace('carts');
-  const { store, cluster, deps } = bench.gateways.get('eu')!;
+  const { store, cluster } = bench.gateways.get('eu')!;
   const key = cluster.placeKey(keyspace, 'ann');
   const stored = await bench.run(bench.replica('eu-1').read(key.ref, deadlineIn(bench.clock, 100)));
   const args = { keyspace: 'carts', key: 'ann', value: '1' };
@@ -19,14 +19,14 @@ test('a range repair that fails in the first region also handles the failures in
   for (const replica of replicas) replica.swap = () => Promise.reject(new Error('no connection'));
 
   const startMs = bench.clock.monotonicMs();
-  const repair = repairKey(deps, {
+  const repair = repairKey({
     key,
     cell: entry.cell,
     plan: { need: 4, writeBack: true, startMs, deadlineMs: startMs + 1_000 },
     behind: replicas.map((replica) => ({ replica, stored })),
     needed: replicas.map(({ id, region }) => ({ region, replicas: [id], need: 1 })),
   });
-  expect(await bench.run(repair)).toEqual({ cell: entry.cell, repaired: [] });
+  expect(await bench.run(repair)).toEqual({ isSettled: false, repaired: [] });
   await setImmediate();
 });
 
@@ -40,4 +40,20 @@ test('a range whose write-back the gateway has no room for is overloaded, not la
   await bench.run(bench.store.put(me, { ...write, value: '2' }, { level: 'ONE' }));
   const range = bench.store.range(me, { keyspace: 'c', first: 5 }, { level: 'ALL' });
   expect(await rejectionOf(bench.run(range))).toMatchObject({ code: 'OVERLOADED' });
+});
+
+test('a range reports the replica that it repairs on its second attempt', async () => {
+  const bench = new Bench(3);
+  const keyspace = await bench.keyspace('c', {});
+  const lagging = bench.holders(keyspace, 'k')[2];
+  const write = { keyspace: 'c', key: 'k', overwrite: true };
+  await bench.run(bench.store.put(me, { ...write, value: '1' }, { level: 'ALL' }));
+  const swap = lagging.swap.bind(lagging);
+  let refusals = Infinity;
+  lagging.swap = (...args) =>
+    refusals-- > 0 ? Promise.reject(new InFlightLimitError()) : swap(...args);
+  await bench.run(bench.store.put(me, { ...write, value: '2' }, { level: 'QUORUM' }));
+  refusals = 1;
+  const range = bench.store.range(me, { keyspace: 'c', first: 5 }, { level: 'ALL' });
+  expect((await bench.run(range)).receipt).toMatchObject({ stale: 1, repaired: 1 });
 });

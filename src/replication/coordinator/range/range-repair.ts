@@ -2,11 +2,10 @@ import type { Cell } from '../../causality/cell.ts';
 import { descendsFrom } from '../../paxos/lineage.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import type { Replica, StoredCell } from '../../replica/replica.ts';
-import type { Deps } from '../deps.ts';
 import { atLeast } from '../at-least.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
 import type { GroupQuorum } from '../region-quorum.ts';
-import { unresolvedWriteIds, read } from '../read/read.ts';
+import { unresolvedWriteIds } from '../read/read.ts';
 
 /** A key in a page on which the replicas differ. */
 export interface KeyRepair {
@@ -20,15 +19,16 @@ export interface KeyRepair {
 }
 
 /**
- * Writes one key back to a quorum. Returns the cell to show and the IDs of the repaired replicas.
- *
- * If too few replicas accept it, falls back to `read`, which can use another replica, finish a consensus round or a
- * write resolution, and name the cause of a failure.
+ * Writes one key back to a quorum. Returns the IDs of the repaired replicas, and whether the cell may be shown. It may
+ * not if too few replicas accept it, or one of its writes is being resolved.
  */
-export async function repairKey(
-  deps: Deps,
-  { key, plan, cell, behind, needed }: KeyRepair,
-): Promise<{ cell: Cell; repaired: readonly string[] }> {
+export async function repairKey({
+  key,
+  plan,
+  cell,
+  behind,
+  needed,
+}: KeyRepair): Promise<{ isSettled: boolean; repaired: readonly string[] }> {
   const repaired: string[] = [];
   const repairedCells: Cell[] = [];
   const isBeingResolved = unresolvedWriteIds(cell, []).length > 0;
@@ -50,7 +50,8 @@ export async function repairKey(
       replicas.includes(behind[index]?.replica.id ?? '');
     if (need > 0) isRepaired &&= joins.length > 0 && (await atLeast(joins.filter(isInGroup), need));
   }
-  if (isRepaired && unresolvedWriteIds(cell, repairedCells).length === 0) return { cell, repaired };
-  const result = await read(deps, key, plan);
-  return { cell: result.cell, repaired };
+  return {
+    isSettled: isRepaired && unresolvedWriteIds(cell, repairedCells).length === 0,
+    repaired,
+  };
 }

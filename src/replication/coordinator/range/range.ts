@@ -301,10 +301,12 @@ class RangeMerge {
 
   async #repair(key: string, args: Omit<KeyRepair, 'key' | 'plan'>): Promise<Cell> {
     const repair = { ...args, key: this.#placed.placeKey(key), plan: this.#plan };
-    const outcome = await repairKey(this.#deps, repair);
+    const { isSettled, repaired } = await repairKey(repair);
+    for (const id of repaired) this.#repaired.add(id);
+    // A read can use another replica, finish a consensus round or a write resolution, and name the cause of a failure.
+    if (!isSettled) return this.#readInFull(key);
     this.#deps.metrics.repairs.inc({ kind: 'write_back', result: 'met' }, args.behind.length);
-    for (const id of outcome.repaired) this.#repaired.add(id);
-    return outcome.cell;
+    return args.cell;
   }
 
   /** Removes rows that have expired since they were added, so they do not count toward the limits. */
