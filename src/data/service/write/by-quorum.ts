@@ -289,8 +289,7 @@ async function storeLww(
   if (change.isRegional && (plan.scope || !isGlobal(key, write.plan)))
     change = { ...change, isProvisional: true };
   let stampUs = change.isProvisional ? undefined : earlyUs;
-  const stamps = [found, current].flatMap((cell) => [...(cell?.context.values() ?? [])]);
-  if (stampUs !== undefined && stampUs <= Math.max(...stamps)) {
+  if (stampUs !== undefined && stampUs <= Math.max(latestStamp(found), latestStamp(current))) {
     // The write must follow what it has read, and its new stamp needs a new lookup.
     stampUs = stampFor(deps, change);
     const { repeated } = await lookUpOnMajority(deps, write);
@@ -306,6 +305,10 @@ async function storeLww(
   // A version with a later stamp won, so the response shows that version.
   const winner = result.superseded === true ? await readOne(deps, write) : result.superseded;
   return { ...result, cell: winner ? key.convergence.join(result.cell, winner) : result.cell };
+}
+
+function latestStamp(cell: Cell | undefined): number {
+  return Math.max(...(cell?.context.values() ?? []));
 }
 
 /** Makes the route's first read. If the region's replicas cannot decide, a write with an idempotency key asks all. */
