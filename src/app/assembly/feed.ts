@@ -18,7 +18,7 @@ export interface AssembledFeed {
 }
 
 /** Returns what the feed needs to know about placement. */
-export function feedTopology({ cluster, topology }: AssembledStore) {
+export function feedTopology({ cluster, topology, directory, deps }: AssembledStore) {
   return {
     epoch: () => cluster.topology.epoch,
     onAdopted: (listener) => cluster.onAdopted(listener),
@@ -26,6 +26,10 @@ export function feedTopology({ cluster, topology }: AssembledStore) {
     moveLog() {
       const record = topology?.manager.current;
       return record?.epoch === cluster.topology.epoch ? record.moved : undefined;
+    },
+    async stillExists({ tenant, name, storageName }, timeoutMs) {
+      const found = await directory.reload(tenant, name, deps.clock.monotonicMs() + timeoutMs);
+      return found?.storageName === storageName;
     },
     isClearing: () => cluster.topology.move?.stage === 'NEW',
     isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),

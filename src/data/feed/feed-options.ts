@@ -41,6 +41,8 @@ export interface FeedDeps extends HolderDeps {
   readonly isMoving?: (keyspace: Keyspace, key: string) => boolean;
   /** Returns whether keys that have moved are still being cleared from their old replicas. Default: false. */
   readonly isClearing?: () => boolean;
+  /** Asks the directory, bypassing its cache, whether this generation of the keyspace exists. Default: true. */
+  readonly stillExists?: ((keyspace: Keyspace, timeoutMs: number) => Promise<boolean>) | undefined;
   /** Returns the token of a session that has seen `entry`. */
   readonly sessionAfter: (caller: Caller, entry: Entry) => string;
   readonly settings?: Partial<FeedSettings> | undefined;

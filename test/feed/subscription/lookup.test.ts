@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { emptyCell } from '../../../src/replication/causality/cell.ts';
-import { createLookup } from '../../../src/data/feed/subscription/lookup.ts';
+import { createLookup, detectingErasure } from '../../../src/data/feed/subscription/lookup.ts';
 
 test.each([
   ['never', [false, false], true],
@@ -16,3 +16,23 @@ test.each([
     expect(await lookup('key')).toEqual({ cell: emptyCell, isComplete });
   },
 );
+
+test.each([
+  { staysLocal: false, hasReport: true, exists: 'unknown', isComplete: false, asked: 1 },
+  { staysLocal: true, hasReport: true, exists: true, isComplete: true, asked: 0 },
+  { staysLocal: true, hasReport: false, exists: true, isComplete: true, asked: 1 },
+  { staysLocal: true, hasReport: false, exists: 'unknown', isComplete: true, asked: 1 },
+  { staysLocal: true, hasReport: false, exists: false, isComplete: false, asked: 1 },
+])('only a local lookup can be complete without the directory: %o', async (row) => {
+  const reported = { siblings: [], context: new Map([['a', 1]]) };
+  let asked = 0;
+  const stillExists = async () => {
+    asked += 1;
+    if (row.exists === 'unknown') throw new Error('unreachable');
+    return row.exists;
+  };
+  const read = async () => ({ cell: row.hasReport ? reported : emptyCell, isComplete: true });
+  const lookup = detectingErasure(read, { ...row, stillExists }, { conflicts: 'SIBLINGS' });
+  const { isComplete } = await lookup('key', reported);
+  expect(row).toMatchObject({ isComplete, asked });
+});

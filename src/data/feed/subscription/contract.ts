@@ -60,6 +60,12 @@ export interface CommonOptions {
   readonly isDropped: () => Promise<boolean>;
 }
 
+export interface LookupResult {
+  readonly cell: Cell;
+  /** False if the client may have a later state. */
+  readonly isComplete: boolean;
+}
+
 /** Returns the key of `gapReasons` for the gap with which a subscription must start, if any. */
 export function openingGap(options: CommonOptions): string | undefined {
   const { holders, after, isReplacement, hasMovedSince, foreignGap = 'foreign' } = options;
@@ -85,8 +91,8 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   /** Called when the client consumes the message. */
   /** `seenMs` is when the message was queued, in monotonic time. */
   readonly toEvent: (message: FeedMessage, seenMs?: number) => T | Promise<T>;
-  /** Reads a key's current state. `isComplete` is true if every replica that may hold it responded. */
-  readonly lookup: (key: string) => Promise<{ readonly cell: Cell; readonly isComplete: boolean }>;
+  /** Reads a key's current state. `reported` is the state that a replica has logged. */
+  readonly lookup: (key: string, reported: Cell) => Promise<LookupResult>;
   /** Yields the entries to send first, in pages. Undefined if no snapshot was requested. */
   readonly snapshot: (() => AsyncIterable<readonly SnapshotEntry[]>) | undefined;
 }

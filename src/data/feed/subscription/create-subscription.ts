@@ -27,7 +27,7 @@ import type { Generation } from '../keyspaces/keyspace-follower.ts';
 import { LiveQuery } from '../live/live-query.ts';
 import { droppedIndexError } from '../live/query-index.ts';
 import { QueryReader } from '../live/query-reader.ts';
-import { createLookup } from './lookup.ts';
+import { createLookup, detectingErasure } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
 import { readSnapshot } from './snapshot.ts';
 import { MergeHistory } from '../dedup/merge-history.ts';
@@ -192,7 +192,7 @@ interface Parts extends SubscriptionRequest {
 function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscription<ChangeEvent> {
   const { deps, settings } = shared;
   const { caller, keyspace, args, common, selector, toEvent, isLocal } = parts;
-  const { store } = deps;
+  const { store, stillExists } = deps;
   const level = readLevelOf(parts.level);
   // Allow for writes in flight and for clock skew. Another region's writes can arrive at any age, after a partition.
   const acceptsAnyAge = isLocal || (parts.level === 'ONE' && keyspace.regions !== undefined);
@@ -200,6 +200,8 @@ function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscript
   // Clearing started with the transition into the current epoch.
   const isClearing = (): boolean =>
     deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1);
+  const lookupDeps = { store, stillExists, isClearing, staysLocal: isLocal };
+  const lookup = createLookup(lookupDeps, { caller, keyspace, level });
   return new Subscription({
     ...common,
     selector,
@@ -207,7 +209,7 @@ function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscript
     limits: settings,
     reportsSkipped: args.reportsSkipped,
     seen: createSeen(shared, parts, ignoreBeforeUs),
-    lookup: createLookup({ store, isClearing, staysLocal: isLocal }, { caller, keyspace, level }),
+    lookup: detectingErasure(lookup, lookupDeps, keyspace),
     snapshot: args.snapshot
       ? () => readSnapshot({ store, caller, args, level, selector })
       : undefined,

@@ -303,7 +303,7 @@ export class Subscription<T> implements Subscriber {
   async #lookUp(step: FeedStep & { kind: 'change' }): Promise<void> {
     const { seen, lookup } = this.#options;
     const { key, cell, expired } = step.change;
-    const current = await lookup(key).catch(() => undefined);
+    const current = await lookup(key, cell).catch(() => undefined);
     if (!current) {
       this.#progress.advance(step);
       if (!this.#isCoveredByGap) this.#emitGap('unread');
