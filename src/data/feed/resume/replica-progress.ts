@@ -48,7 +48,7 @@ export const gapReasons: Readonly<Record<string, string>> = {
   expired: 'Entries of the live query may have expired.',
   recovered: 'Replicas that were unavailable when the live query started are available again.',
   behind:
-    'Older states may follow: a state that was already delivered may exist only on a replica that is unavailable or no longer owns the key.',
+    'Older states may follow: a state that was already delivered may have been erased, or may exist only on a replica that is unavailable or no longer owns the key.',
 };
 
 export function initialProgress(resumePoint: ResumePoint): ReplicaProgress {

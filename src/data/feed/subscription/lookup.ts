@@ -7,7 +7,8 @@ import type { LookupResult } from './contract.ts';
 import type { FeedReadLevel } from './feed-level.ts';
 
 const readAllTimeoutMs = 500;
-const directoryTimeoutMs = 500;
+/** A reload first waits for the one in flight. */
+const directoryTimeoutMs = 2 * readAllTimeoutMs;
 
 type Lookup = (key: string) => Promise<LookupResult>;
 
