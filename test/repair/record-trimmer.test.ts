@@ -23,8 +23,8 @@ async function open(settings = {}, replicas = 3) {
   };
   return {
     ...{ bench, holders, cells, get, skipTo },
-    async write(kind, args) {
-      await bench.run(gateway.store[kind](me, { ...at, ...args }, {}));
+    async write(kind, args, consistency = {}) {
+      await bench.run(gateway.store[kind](me, { ...at, ...args }, consistency));
       await bench.quiet();
     },
     ref: bench.place(keyspace, at.key).ref,
@@ -73,6 +73,24 @@ describe.each([
     await key.put(6, level, { context: read.context });
     expect((await key.get()).values).toEqual([task(6)]);
   });
+});
+
+test.each([
+  ['set', 'QUORUM', 640],
+  ['set', 'LINEARIZABLE', 797],
+  ['increment', 'QUORUM', 1_355],
+])('five updates that %s at %s leave the %i bytes of the manual', async (kind, level, bytes) => {
+  const key = await open({ conflicts: 'MERGE' });
+  const value = JSON.stringify({ ...JSON.parse(task(0)), n: 0 });
+  await key.write('put', { value, idempotencyKey: 'new' });
+  expect(storedBytes(key.cells()[0])).toBe(599);
+  for (const n of '12345') {
+    const change =
+      kind === 'set' ? { path: '/title', value: `"${n.repeat(100)}"` } : { path: '/n', value: '1' };
+    await key.write('update', { changes: [{ kind, ...change }], idempotencyKey: n }, { level });
+  }
+  await key.roundAt(16);
+  expect(storedBytes(key.cells()[0])).toBe(bytes);
 });
 
 test('an old key is written once, and then keeps only the new record', async () => {
