@@ -219,12 +219,14 @@ describe('a token range', () => {
   test.each([
     ['without statistics', ''],
     ['after a vacuum', 'vacuum cells'],
-    ['with statistics', 'analyze cells'],
+    ['with statistics', 'begin; analyze cells'],
   ])('uses the primary key if it is wide and the key range is bounded, %s', async (_, upkeep) => {
     await client.query(upkeep);
     const { rows } = await client.query(
       `explain (generic_plan) ${bucketsUpTo(2 ** 31, scopes[1]).text}`,
     );
+    // The next tests need a table without statistics, and `truncate` keeps them.
+    await client.query('rollback');
     expect(rows.map((row) => row['QUERY PLAN']).join('\n')).toMatch(
       /cells_pkey.*\n\s*Index Cond:.*key >=.*key </,
     );
