@@ -483,7 +483,7 @@ function extendToReplace(change: Change, cell: Cell): Change {
 
 /**
  * Writes one version of a MERGE document. If the minting replica lacks state that the change depends on, reads a
- * majority and retries with that state. A local write first tries the majority of its own region.
+ * majority and retries with that state. A local write first tries its region's majority.
  *
  * Throws BAD_USER_INPUT if an edit does not fit the document, and the errors of `write` and `read`.
  */

@@ -49,7 +49,7 @@ type Row = RangePage['rows'][number];
 /**
  * Reads one page of keys, merged across replicas and partitions in byte order.
  *
- * A key is decided only when `need` of its own primaries have scanned past it, and only after all preceding keys. The
+ * A key is decided only when `need` of its primaries have scanned past it, and only after all preceding keys. The
  * page therefore grows up to the *frontier*: the last key that a quorum of every group of primaries has passed. A
  * silent replica outside those quorums does not hold it back, and a replica page that is cut short by its byte limit
  * only advances it less.
