@@ -308,7 +308,7 @@ export class QueryReads {
   }
 
   #scanFlagsFor({ omitValues }: ReadContext): ScanFlags {
-    return { omitValues, allowsBareKeys: omitValues, onScanned: this.#onScanned };
+    return { omitValues, onScanned: this.#onScanned };
   }
 
   readonly #onScanned = (rows: number): void => {

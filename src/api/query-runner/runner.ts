@@ -4,50 +4,24 @@ import { collationAt, type IndexInput } from '../../replication/indexing/definit
 import { keyspaceFor } from '../../data/models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import { joinOf, relationsIn } from '../../data/queries/joins.ts';
-import { memberBytes } from '../../data/queries/page-collector.ts';
 import { orderings, planQuery } from '../../data/queries/plan.ts';
-import type { Filter, GroupedSummary, Query, SummaryRequest } from '../../data/queries/query.ts';
+import type { Filter, Query, SummaryRequest } from '../../data/queries/query.ts';
 import { SortOrder } from '../../data/queries/sort-order.ts';
-import { Summarizer } from '../../data/queries/summarizer.ts';
-import type { Workspace } from '../../security/quotas/gateway-budget.ts';
-import { detached } from '../../base/runtime/detached.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
-import type { Random } from '../../base/runtime/random.ts';
-import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import type { PageArguments } from '../../data/service/indexes/index-api.ts';
 import type { Index } from '../../data/metadata/indexes/index-record.ts';
 import { checkInteger, checkPage } from '../../data/service/request/validation.ts';
-import type { Call, RangeResult, StoreResult } from '../../data/service/store.ts';
+import type { Call, RangeResult } from '../../data/service/store.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
-import type { Principal } from '../../security/tenancy/principal.ts';
 import { ScanBudget } from './budget.ts';
 import { QueryCursors } from './cursors.ts';
-import { Execution, forEachMatch, type Planned, type PlanReport, type Task } from './execution.ts';
+import { Execution, type Planned, type PlanReport } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
-import { QueryReads, type QueryFlags, type ReadDeps } from './reads.ts';
+import { QueryReads, type QueryFlags } from './reads.ts';
 import { toRow } from './rows.ts';
-import {
-  isStop,
-  outOfMemory,
-  outOfRecords,
-  type Exhausted,
-  type IndexUnavailable,
-  type Stop,
-} from './stops.ts';
-
-export interface QueryRunnerDeps extends ReadDeps {
-  readonly caller: Principal;
-  readonly models: ReadonlyMap<string, Model>;
-  readonly maxScannedRecords: number;
-  readonly pageBytes: number;
-  readonly random: Random;
-  /** Returns the memory for one field, which is charged to the caller. */
-  readonly openWorkspace: () => Workspace;
-  /** Charges the caller's quotas for records that were examined. */
-  readonly charge?: (cost: number) => void;
-}
-
-export type SummaryResult = GroupedSummary & StoreResult;
+import { isStop, outOfRecords, type Exhausted, type IndexUnavailable, type Stop } from './stops.ts';
+import type { QueryRunnerDeps, Run } from './run.ts';
+import { readSummaries, type SummaryResult } from './summaries.ts';
 
 /**
  * Runs typed queries over the caller's store. The queries of one call must have the same model and order. They are read
@@ -99,18 +73,6 @@ interface Operation {
   readonly deps: QueryRunnerDeps;
   readonly budget: ScanBudget;
   readonly plans: PlanReport[];
-}
-
-interface Run {
-  readonly deps: QueryRunnerDeps;
-  readonly budget: ScanBudget;
-  readonly memory: Workspace;
-  readonly model: Model;
-  readonly reads: QueryReads;
-  readonly execution: Execution;
-  /** The model's indexes, as its keyspace has them. */
-  readonly stored: readonly Index[];
-  readonly indexes: readonly ModelIndex[];
 }
 
 /** Runs `work`, and runs it again without each index that turns out to be unavailable. Throws LIMIT_EXCEEDED. */
@@ -271,70 +233,6 @@ async function toPageRequest(
     memory,
     held: { bytes: 0 },
   };
-}
-
-/** A count that needs no values may pass more records: most if it need not even remember their IDs. */
-const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
-
-async function readSummaries(
-  run: Run,
-  queries: readonly Query[],
-  request: SummaryRequest,
-): Promise<readonly SummaryResult[] | Stop> {
-  const { deps, model, execution, reads } = run;
-  const planned = await execution.plan(model, queries, 'ignored');
-  if (isStop(planned)) return planned;
-  const parts = planned.map((one) => startSummary(run, one, request));
-  const tasks = parts.map(({ task }) => task);
-  const stop = await execution.run(model, tasks);
-  if (stop) return stop;
-  const shared = await reads.finish(model);
-  if (isStop(shared)) return shared;
-  return mapInSlices(deps.clock, parts, ({ summarizer }) => ({
-    ...summarizer.result(),
-    ...shared,
-  }));
-}
-
-function startSummary(
-  { deps, model, budget, memory }: Run,
-  planned: Planned,
-  request: SummaryRequest,
-): { task: Task; summarizer: Summarizer } {
-  const { scans } = planned.plan;
-  const summarizer = new Summarizer(model.shape, request, {
-    maxCandidates: deps.maxScannedRecords,
-    hold: (bytes) => memory.resize(bytes),
-  });
-  // Otherwise a record can be in two scans, or move ahead of one.
-  const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
-  const remember = (id: string): boolean => {
-    if (seen && !memory.resize(memberBytes(id))) return false;
-    seen?.add(detached(id));
-    return true;
-  };
-  const all = forEachMatch(planned, (row) => {
-    if (seen?.has(row.id)) return undefined;
-    const groups = remember(row.id) ? summarizer.add(row) : undefined;
-    if (groups === undefined) return outOfMemory;
-    if (groups < 2) return undefined;
-    budget.spend(groups - 1);
-    if (budget.left >= 0) return undefined;
-    const advice = 'A record counts once for each of its groups, so narrow "where".';
-    return { ...outOfRecords, advice };
-  });
-  const isCount = request.aggregates.length === 0 && !request.groupBy;
-  if (!isCount || scans.some(({ isExact }) => !isExact)) return { task: all, summarizer };
-  const addKeys = (keys: readonly string[]): Stop | undefined => {
-    for (const key of keys) {
-      if (seen?.has(key)) continue;
-      if (!remember(key)) return outOfMemory;
-      summarizer.addCount(1);
-    }
-    return undefined;
-  };
-  const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
-  return { task: { ...all, keyWeight, addKeys }, summarizer };
 }
 
 /** The message has no counts, because a USER may see it. */
