@@ -32,7 +32,8 @@ directive @createdAt on FIELD_DEFINITION
 directive @updatedAt on FIELD_DEFINITION
 directive @set on FIELD_DEFINITION
 directive @unique on FIELD_DEFINITION
-directive @caseInsensitive on FIELD_DEFINITION
+directive @caseInsensitive(ignoreAccents: Boolean) on FIELD_DEFINITION
+directive @searchable on FIELD_DEFINITION
 directive @renamed(from: [String!]!) on OBJECT | FIELD_DEFINITION
 directive @hasMany(index: String!) on FIELD_DEFINITION
 directive @belongsTo(field: String!, onDelete: OnDelete) on FIELD_DEFINITION

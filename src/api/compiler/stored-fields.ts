@@ -7,9 +7,18 @@ import type { Declarations, FieldDeclaration, ObjectDeclaration } from './declar
 import { findDirective, type Directive } from './directives.ts';
 import { suggest, type Problems } from './problems.ts';
 import { protectionDirectives, readProtection } from './protection.ts';
+import { readCaseInsensitive, readSearchable } from './text-fields.ts';
 
 export const relationDirectives = ['hasMany', 'belongsTo'];
-const modelOnlyDirectives = ['index', 'allow', 'counter', 'set', 'unique', ...relationDirectives];
+const modelOnlyDirectives = [
+  'index',
+  'allow',
+  'counter',
+  'set',
+  'unique',
+  'searchable',
+  ...relationDirectives,
+];
 
 export function isRelation({ directives }: FieldDeclaration): boolean {
   return directives.some(({ name }) => relationDirectives.includes(name));
@@ -39,6 +48,7 @@ export function readStoredFields(
       ...readBounds(merged, declaration, problems),
       ...readCheck(merged, declaration, problems),
       ...readCaseInsensitive(merged, declaration, problems),
+      ...(object.model && readSearchable(merged, declaration, problems)),
     };
     object.stored.set(name, { ...declaration, field });
   }
@@ -46,6 +56,7 @@ export function readStoredFields(
 
 const idHints: Readonly<Record<string, string>> = {
   check: 'Remove it. Use @generated, or test id in an @allow rule.',
+  searchable: 'Remove it, and add a field such as "title: String! @searchable".',
   caseInsensitive: 'Remove it, and add a field such as "name: String! @unique @caseInsensitive".',
 };
 
@@ -110,24 +121,6 @@ function resolveNamed(
     const known = [...scalarNames, ...objects.keys(), ...enums.keys()];
     problems.add(node, `Unknown type ${name}.`, suggest(name, known, fallback));
   }
-  return undefined;
-}
-
-function readCaseInsensitive(
-  { type }: Field,
-  { directives, node }: FieldDeclaration,
-  problems: Problems,
-): Pick<Field, 'isCaseInsensitive'> | undefined {
-  const directive = findDirective(directives, 'caseInsensitive');
-  if (!directive) return undefined;
-  const item = type.kind === 'list' ? type.item : type;
-  if (item.kind === 'scalar' && item.name === 'String') return { isCaseInsensitive: true };
-  const message = `@caseInsensitive cannot be used on the type ${print(node.type)}.`;
-  const hint =
-    item.kind === 'object'
-      ? `Move it to a String field of ${item.name}.`
-      : 'Remove it, or use String or a list of strings.';
-  problems.add(directive.node, message, hint);
   return undefined;
 }
 

@@ -47,6 +47,10 @@ export interface Field {
   readonly check?: FieldCheck;
   /** From `@caseInsensitive`: filters, order and indexes use the `foldCase` of a string, or of each string in a list. */
   readonly isCaseInsensitive?: true;
+  /** From `@caseInsensitive(ignoreAccents: true)`: they use `foldAccents` instead. `isCaseInsensitive` is set too. */
+  readonly ignoresAccents?: true;
+  /** From `@searchable`. Only a model's own String fields can have it. */
+  readonly isSearchable?: true;
   /** Only in an `apiShape`: the member that holds the field. Default: `name`. */
   readonly storedAs?: string;
   /** Only in an `apiShape`: the current name, if this one is from `@renamed`. */

@@ -18,6 +18,8 @@ export interface Field {
   readonly check?: { readonly minItems?: number; readonly maxItems?: number };
   readonly isImmutable?: true;
   readonly isCaseInsensitive?: true;
+  readonly ignoresAccents?: true;
+  readonly isSearchable?: true;
   /** The current name, if this one is from `@renamed`. */
   readonly aliasOf?: string;
   /** The stored name, if it is not `name`. */
