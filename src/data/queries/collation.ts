@@ -1,4 +1,4 @@
-import { foldCase } from '../../replication/indexing/fold-case.ts';
+import { foldAccents, foldCase } from '../../replication/indexing/fold-case.ts';
 import { canonicalDecimal, compareDecimals, isDecimal } from '../../base/json/decimal.ts';
 import { isDecimalType } from '../models/exact-scalars.ts';
 import type { Field } from '../models/model.ts';
@@ -14,6 +14,7 @@ export function collationOf(field: Pick<Field, 'type' | 'isCaseInsensitive'>): C
 /** Returns the form that all spellings of a value share. */
 export function comparable<Value>(value: Value, collation: Collation = {}): Value | string {
   if (typeof value !== 'string') return value;
+  if (collation.ignoreAccents) return foldAccents(value);
   if (collation.ignoreCase) return foldCase(value);
   return collation.isDecimal && isDecimal(value) ? canonicalDecimal(value) : value;
 }

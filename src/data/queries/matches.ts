@@ -1,4 +1,5 @@
 import { memoize } from '../../base/runtime/memoize.ts';
+import { parseSearch, wordsOf } from '../../replication/indexing/words.ts';
 import { comparable, compareValues } from './collation.ts';
 import type { FieldFilter, Filter, Path, RelatedFilter, Scalar } from './query.ts';
 
@@ -47,6 +48,19 @@ export function valueAt({ id, values }: Row, path: Path): unknown {
 }
 
 function matchesField(filter: FieldFilter, row: Row): boolean {
+  if (filter.kind === 'matches') {
+    const { words, prefix } = parseSearch(filter.value);
+    const own = wordsOf(
+      [valueAt(row, filter.path)]
+        .flat()
+        .filter((one) => typeof one === 'string')
+        .join(' '),
+    );
+    return (
+      words.every((word) => own.includes(word)) &&
+      (prefix === undefined || own.some((word) => word.startsWith(prefix)))
+    );
+  }
   const value = comparableAt(row, filter);
   if (value === null) return false;
   switch (filter.kind) {

@@ -8,6 +8,8 @@ export type Path = readonly string[];
 export interface Collation {
   /** If true, strings are compared after `foldCase`. Always set for a `@caseInsensitive` field. */
   readonly ignoreCase?: boolean;
+  /** If true, they are compared after `foldAccents`. Only a field's directive sets it, together with `ignoreCase`. */
+  readonly ignoreAccents?: boolean;
   /** If true, they compare as numbers. Always set for a Decimal or a BigInt. */
   readonly isDecimal?: boolean;
 }
@@ -32,6 +34,8 @@ export type FieldFilter = OnField &
     | { readonly kind: 'in'; readonly values: readonly Scalar[] }
     | { readonly kind: 'lt' | 'lte' | 'gt' | 'gte'; readonly value: string | number }
     | { readonly kind: 'startsWith' | 'contains'; readonly value: string }
+    /** The field has the words of this search (see `parseSearch`), whatever its collation. */
+    | { readonly kind: 'matches'; readonly value: string }
     /** The field is a list with this element. */
     | { readonly kind: 'has'; readonly value: Scalar }
   );

@@ -21,6 +21,54 @@ export function foldCase(text: string): string {
   return needsTables.test(text) ? text.replace(runs, foldRun) : text.toLowerCase();
 }
 
+/**
+ * The marks that writers often leave out: the accents of Latin, Greek and Cyrillic, and the points of Hebrew and Arabic.
+ * Other marks make another letter, like Indic and Thai vowel signs, the voicing marks of kana and the stroke of "≠".
+ */
+const accent =
+  // eslint-disable-next-line no-misleading-character-class -- Each mark is matched alone.
+  /[\u0300-\u0337\u0339-\u036f\u0591-\u05bd\u05bf\u05c1\u05c2\u05c4\u05c5\u05c7\u064b-\u065f\u0670\u1ab0-\u1aff\u1dc0-\u1dff\ufe20-\ufe2f]/g;
+
+/** Letters that Unicode does not decompose, as they are typed on a keyboard that lacks them. */
+const plainLetters: Readonly<Record<string, string>> = {
+  æ: 'ae',
+  ð: 'd',
+  ø: 'o',
+  þ: 'th',
+  đ: 'd',
+  ħ: 'h',
+  ı: 'i',
+  ŀ: 'l',
+  ł: 'l',
+  œ: 'oe',
+  ŧ: 't',
+};
+
+/** Like `foldCase`, but also removes accents. "й" is a letter of its own, and stays. */
+export function foldAccents(text: string): string {
+  const { pattern, plain } = (accented ??= loadAccented());
+  const folded = foldCase(text);
+  const bare = folded.replace(pattern, (char) => plain.get(char) ?? '');
+  // An accent may have stood between two characters that combine.
+  return bare === folded ? folded : foldCase(bare);
+}
+
+let accented: { readonly pattern: RegExp; readonly plain: ReadonlyMap<string, string> } | undefined;
+
+function loadAccented(): NonNullable<typeof accented> {
+  const tables = (loaded ??= loadTables());
+  const plain = new Map(Object.entries(plainLetters));
+  for (const code of tables.decompositions.keys()) {
+    const parts: number[] = [];
+    decompose(code, parts, tables);
+    const whole = String.fromCodePoint(...parts);
+    const bare = whole.replace(accent, '');
+    if (bare !== whole) plain.set(String.fromCodePoint(code), plainLetters[bare] ?? bare);
+  }
+  plain.delete('й');
+  return { pattern: new RegExp(`[${[...plain.keys()].join('')}${accent.source}]`, 'gv'), plain };
+}
+
 function foldRun(run: string): string {
   const tables = (loaded ??= loadTables());
   const decomposed: number[] = [];
@@ -123,7 +171,7 @@ function loadTables(): Tables {
   };
 }
 
-function parseTable(table: string): ReadonlyMap<number, readonly number[]> {
+export function parseTable(table: string): ReadonlyMap<number, readonly number[]> {
   const entries = table.trim().split(/\s/);
   return new Map(
     entries.map((entry) => {

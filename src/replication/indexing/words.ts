@@ -1,0 +1,96 @@
+/**
+ * Splits texts and searches into words. As with `foldCase`, the results are stored, so they must never change or depend
+ * on the runtime's version of Unicode.
+ */
+import { foldAccents, parseTable } from './fold-case.ts';
+import { wordCharacters } from './word-tables.generated.ts';
+
+/** What the `wordsOf` a text must include. A search with no words and no prefix matches everything. */
+export interface Search {
+  /** Distinct whole words. */
+  readonly words: readonly string[];
+  /** The start of a word. Undefined if the search is empty, or ends in a script that is split into pairs. */
+  readonly prefix: string | undefined;
+}
+
+/**
+ * Returns the distinct folded words of a text: at most two for each character. A script without spaces gives each
+ * character and each pair of neighbors. "O'Brien" gives "o", "brien" and "obrien".
+ */
+export function wordsOf(text: string): readonly string[] {
+  const words = new Set<string>();
+  for (const run of new Set(runsOf(text))) {
+    if (isPaired(run)) for (const word of [...Array.from(run), ...pairsOf(run)]) words.add(word);
+    else if (!run.includes("'")) words.add(run);
+    else for (const word of [...run.split("'"), run.replaceAll("'", '')]) words.add(word);
+  }
+  words.delete('');
+  return [...words];
+}
+
+export function parseSearch(text: string): Search {
+  const runs = runsOf(text)
+    .flatMap((run) => run.split("'"))
+    .filter((run) => run !== '');
+  const prefix = isPaired(runs.at(-1) ?? '') ? undefined : runs.pop();
+  const words = runs.flatMap((run) => (isPaired(run) ? pairsOf(run) : [run]));
+  return { words: [...new Set(words)], prefix };
+}
+
+/**
+ * Returns what an index holds of a word or a prefix: its first 32 characters, which take at most 128 bytes. Longer words
+ * can share an entry, so the filter must still check what the index finds.
+ */
+export function indexedPartOf(word: string): string {
+  return word.length <= 32 ? word : Array.from(word.slice(0, 64)).slice(0, 32).join('');
+}
+
+/** A single character stands for itself. */
+function pairsOf(run: string): readonly string[] {
+  const chars = Array.from(run);
+  return chars.length === 1 ? chars : chars.slice(1).map((char, at) => `${chars[at]}${char}`);
+}
+
+/** The blocks of Thai, Lao, Myanmar, Khmer, Chinese and Japanese, and of Korean, which joins particles to its words. */
+const pairedBlocks =
+  /[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3000-\u9fff\uac00-\ud7ff\uf900-\ufaff\u{20000}-\u{3ffff}]/u;
+const isPaired = (run: string): boolean => pairedBlocks.test(run);
+
+/** Variation selectors, the soft hyphen, the Arabic tatweel and joiners change only how a word is drawn. */
+const ignored = /[\ufe00-\ufe0f\u{e0100}-\u{e01ef}\u00ad\u0640\u2060\u200c\u200d]/gu;
+/** Full-width ASCII and half-width kana. Unicode never changes the normal form of an assigned character. */
+const otherWidths = /[\uff01-\uff9f]/g;
+const apostrophes = /[\u2018\u2019\u02bb\u02bc]/g;
+
+const kinds = { separator: 0, spaced: 1, paired: 2 } as const;
+let loadedKinds: Uint8Array | undefined;
+
+function loadKinds(): Uint8Array {
+  const table = new Uint8Array(0x40000);
+  for (const [first, [last = first]] of parseTable(wordCharacters))
+    for (let code = first; code <= last && code < 0x20000; code++)
+      table[code] = isPaired(String.fromCodePoint(code)) ? kinds.paired : kinds.spaced;
+  table["'".charCodeAt(0)] = kinds.spaced;
+  // These two planes are reserved for ideographs, so those of later versions are found too.
+  return table.fill(kinds.paired, 0x20000);
+}
+
+/** Folds a text, and returns its runs of characters of one kind, without the separators. */
+function runsOf(text: string): readonly string[] {
+  const kindOf = (loadedKinds ??= loadKinds());
+  const plain = text.replace(ignored, '').replace(otherWidths, (char) => char.normalize('NFKD'));
+  const folded = foldAccents(plain).replace(apostrophes, "'");
+  const runs: string[] = [];
+  let open: number = kinds.separator;
+  for (let start = 0, at = 0; at <= folded.length;) {
+    const code = folded.codePointAt(at) ?? 0;
+    const kind = kindOf[code] ?? kinds.separator;
+    if (kind !== open) {
+      if (open !== kinds.separator) runs.push(folded.slice(start, at));
+      open = kind;
+      start = at;
+    }
+    at += code > 0xffff ? 2 : 1;
+  }
+  return runs;
+}
