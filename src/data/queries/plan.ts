@@ -20,6 +20,7 @@ import {
 } from './conditions.ts';
 import type { Filter, Order, Query, Scalar } from './query.ts';
 import { sortFieldsOf, type SortKey } from './sort-order.ts';
+import { fixedFieldsOf } from '../models/protected-fields.ts';
 
 /** The store derives `keyPrefix` by itself if `equal` fixes the partition field. */
 type IndexRange = Conditions & { readonly keyPrefix?: string };
@@ -51,19 +52,23 @@ export interface Plan {
   readonly narrowing: number;
   /** Whether the scans are sorted by all sort fields, by the first ones, or not at all. */
   readonly ordering: (typeof orderings)[keyof typeof orderings];
+  /** True if an edit can move a record from one scan to another. */
+  readonly hasCrossings?: boolean;
 }
 
 export const orderings = { none: 0, partial: 1, complete: 2 } as const;
 /** `foreign` ranks an index range that also lists other partitions below the one partition that the query needs. */
 const narrowings = { foreign: 0.75, unique: 100, keys: 200, nothing: 300 } as const;
 /** The ranges that `in` and `or` can expand to. */
-const maxScans = 1_000;
+export const maxScans = 1_000;
 
 export interface PlanOptions {
   /** Default: all of the model's indexes. */
   readonly indexes?: readonly ModelIndex[];
   /** `ignored` suits a count. With `required`, a plan that needs no sort wins over a narrower one. */
   readonly order?: 'ignored' | 'preferred' | 'required';
+  /** Beyond this many ranges, the plan fixes fewer fields of an index. Default: `maxScans`. */
+  readonly maxRanges?: number;
 }
 
 interface Planning {
@@ -71,6 +76,7 @@ interface Planning {
   readonly indexes: readonly ModelIndex[];
   readonly sortFields: readonly Order[];
   readonly isOrderRequired: boolean;
+  readonly maxRanges: number;
 }
 
 /** Chooses the narrowest plan. Among equals it prefers the better order, then fewer scans, then exact or stable ones. */
@@ -84,6 +90,7 @@ export function planQuery(
     indexes: options.indexes ?? model.indexes,
     sortFields: options.order === 'ignored' ? [] : sortFieldsOf(order),
     isOrderRequired: options.order === 'required',
+    maxRanges: options.maxRanges ?? maxScans,
   };
   return bestPlan(planning, conjunctsOf(filter));
 }
@@ -177,12 +184,17 @@ function isRelevant(
 function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Filter[]): Plan {
   const byName = fieldsByName(planning.model);
   const fields = index.fields.map((name) => byName.get(name)).filter((one) => one !== undefined);
-  const { prefixes, fixed } = prefixesOf(fields, conjuncts);
+  const { prefixes, fixed } = prefixesOf(planning, fields, conjuncts);
   const rest = fields.slice(fixed);
   const range = rest[0] && rangeOf(rest[0], conjuncts);
   if (range && !range.bounds) return toPlan(planning, [], 0);
   const isExact = fixed + (range?.used.length ?? 0) === conjuncts.length;
-  const isStable = rest.every(({ isImmutable }) => isImmutable);
+  const canChange = ({ name }: Field): boolean =>
+    !fixedFieldsOf(planning.model.shape).includes(name);
+  const isStable = !rest.some(canChange);
+  const hasCrossings = fields.some(
+    (field, at) => canChange(field) && prefixes.some((one) => one[at] !== prefixes[0]?.[at]),
+  );
   const columns = [...fields, idColumn];
   const scans = prefixes.map((prefix): Scan => {
     const conditions = { equal: prefix.map((value) => JSON.stringify(value)), ...range?.bounds };
@@ -197,9 +209,10 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
     .slice(0, fixed)
     .some(({ name }) => name === model.shape.partitionBy);
   const partitions = fixesPartition ? undefined : partitionsOf(model, conjuncts);
-  return partitions
+  const confined = partitions
     ? withinPartitions(planning, plan, { partitions, isInKeyOrder: rest.length === 0 })
     : plan;
+  return hasCrossings ? { ...confined, hasCrossings } : confined;
 }
 
 /**
@@ -212,7 +225,8 @@ function withinPartitions(
   { partitions, isInKeyOrder }: { partitions: readonly string[]; isInKeyOrder: boolean },
 ): Plan {
   const isUnique = plan.narrowing === narrowings.unique;
-  const mayExpand = isInKeyOrder && !isUnique && plan.scans.length * partitions.length <= maxScans;
+  const mayExpand =
+    isInKeyOrder && !isUnique && plan.scans.length * partitions.length <= planning.maxRanges;
   if (partitions.length > 1 && !mayExpand) return plan;
   const scans = plan.scans.flatMap(({ source, ...scan }) =>
     partitions.map((keyPrefix): Scan => {
@@ -227,12 +241,16 @@ function withinPartitions(
 }
 
 /** Returns the combinations of values that the conditions allow in the leading fields, and how many fields they fix. */
-function prefixesOf(fields: readonly Field[], conjuncts: readonly Filter[]) {
+function prefixesOf(
+  { maxRanges }: Planning,
+  fields: readonly Field[],
+  conjuncts: readonly Filter[],
+) {
   let prefixes: readonly SortKey[] = [[]];
   let fixed = 0;
   for (const field of fields) {
     const values = choiceOf(field, conjuncts)?.values;
-    if (!values || prefixes.length * values.length > maxScans) break;
+    if (!values || prefixes.length * values.length > maxRanges) break;
     const longer: SortKey[] = [];
     for (const prefix of prefixes) for (const value of values) longer.push([...prefix, value]);
     prefixes = longer;
@@ -277,9 +295,9 @@ function unionPlan(
     const plan = bestPlan(planning, [...around, ...conjunctsOf(branch)]);
     scans.push(...plan.scans.map((scan) => (isOnlyOr ? scan : { ...scan, isExact: false })));
     narrowing = Math.min(narrowing, plan.narrowing);
-    if (narrowing === 0 || scans.length > maxScans) return undefined;
+    if (narrowing === 0 || scans.length > planning.maxRanges) return undefined;
   }
-  return toPlan(planning, scans, narrowing);
+  return { ...toPlan(planning, scans, narrowing), hasCrossings: scans.length > 1 };
 }
 
 /** Returns the narrowest single index range that includes all matches, or undefined if none narrows them. */
@@ -287,7 +305,13 @@ export function indexConditionsOf(
   model: Model,
   filter: Filter,
 ): { index: string; conditions: Conditions } | undefined {
-  const planning = { model, indexes: [], sortFields: [], isOrderRequired: false };
+  const planning = {
+    model,
+    indexes: [],
+    sortFields: [],
+    isOrderRequired: false,
+    maxRanges: maxScans,
+  };
   const single = conjunctsOf(filter).filter((one) => one.kind !== 'in' || one.values.length === 1);
   const minNarrowing = partitionsOf(model, single) ? narrowings.foreign : 0;
   const [best] = model.indexes
