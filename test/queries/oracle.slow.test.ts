@@ -226,7 +226,7 @@ test('control: an index that misses a record is caught', async () => {
       // The first and last edges stay, because the next read continues from one of them.
       const spoil = (rows) => (rows?.length > 2 ? rows.toSpliced(1, 1) : rows);
       if (!/Choice/.test(args.index)) return page;
-      return { ...page, edges: spoil(page.edges), bareKeys: spoil(page.bareKeys) };
+      return { ...page, edges: spoil(page.edges) };
     },
   }));
   for (const name of ['forward', 'backward', 'skipForward', 'count', 'summary'])

@@ -27,7 +27,7 @@ import { maxBatchSize } from '../../data/service/request/validation.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { decodedBytes } from './decode-values.ts';
 import type { ScanBudget } from './budget.ts';
-import { lengthOf, meterOf, type Batch, type QueryReads } from './reads.ts';
+import { meterOf, type Batch, type QueryReads } from './reads.ts';
 import { toRow } from './rows.ts';
 import { OpenScan } from './scan.ts';
 import { isStop, mapUntilStop, outOfMemory, outOfRecords, type Stop } from './stops.ts';
@@ -63,8 +63,6 @@ export interface Examined {
 export interface Task extends Planned {
   /** Set if the task needs only IDs. It is the part of a record that each one counts as. */
   readonly keyWeight?: number | undefined;
-  /** Required with `keyWeight`. Takes the matches that the store returned as bare keys. */
-  addKeys?(keys: readonly string[]): Stop | undefined;
   /** Returns the scans to read next, or none if the task is finished. */
   next(): readonly OpenScan[];
   /** The size of a scan's first read. Default: a share of one call. */
@@ -274,7 +272,7 @@ export class Execution {
       results.push({ ...step, batch, records });
     }
     for (const { task, scan, size, batch } of results) {
-      const count = scan.scan.source.kind === 'keys' ? size : lengthOf(batch);
+      const count = scan.scan.source.kind === 'keys' ? size : batch.edges.length;
       budget.spend(count, task.keyWeight);
       report.examined += count;
     }
@@ -291,8 +289,7 @@ export class Execution {
       ...records.filter(({ isMatch }) => isMatch).map((record) => () => task.add(record)),
       () => {
         scan.advance(batch, size);
-        const stop = task.endBatch?.(scan, records.at(-1));
-        return stop ?? (batch.bareKeys && task.addKeys?.(batch.bareKeys));
+        return task.endBatch?.(scan, records.at(-1));
       },
     ]);
     const delivering = mapUntilStop(this.#deps.clock, deliveries, (deliver) => deliver());

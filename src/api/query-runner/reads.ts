@@ -57,10 +57,6 @@ export type Read =
 /** The part of a page that a scan needs. The edges of keys have no cursors. */
 export type Batch = Omit<Page, 'receipt'>;
 
-export function lengthOf({ edges, bareKeys }: Batch): number {
-  return edges.length + (bareKeys?.length ?? 0);
-}
-
 export interface ReadContext {
   readonly model: Model;
   /** True for a model that a filter reaches through a relation. */
@@ -94,8 +90,6 @@ export function meterOf(hold: (bytes: number) => boolean): ResponseSizeMeter {
 
 /** After this many rows, a query's pages would only push more useful ones out of the read cache. */
 const maxCachedRows = 5_000;
-/** The part of a row that a bare key counts as. */
-const bareKeyWeight = 1 / 4;
 const sliceMs = 10;
 const emptyBatch: Batch = { edges: [], hasNextPage: false, hasPreviousPage: false };
 
@@ -156,8 +150,7 @@ export class QueryReads {
       throw error;
     }
     const results = reads.map((read) => batches.get(read) ?? emptyBatch);
-    for (const { edges, bareKeys = [] } of results)
-      this.#rows += edges.length + bareKeyWeight * bareKeys.length;
+    for (const { edges } of results) this.#rows += edges.length;
     return results;
   }
 

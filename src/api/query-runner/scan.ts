@@ -6,7 +6,7 @@ import type { Scan, Source } from '../../data/queries/plan.ts';
 import type { Place } from '../../data/queries/scan-places.ts';
 import type { IndexPlace } from '../../data/service/indexes/index-api.ts';
 import type { Entry } from '../../data/service/store.ts';
-import { lengthOf, type Batch, type Read } from './reads.ts';
+import type { Batch, Read } from './reads.ts';
 
 /** The part of a source between two cursors, in the source's own order. */
 interface Window {
@@ -83,7 +83,7 @@ export class OpenScan {
     }
     const { edges } = batch;
     const stop = this.isReverse ? batch.startCursor : batch.endCursor;
-    this.count += lengthOf(batch);
+    this.count += edges.length;
     this.isDone = !(this.isReverse ? batch.hasPreviousPage : batch.hasNextPage);
     this.hasNextRow = !this.isDone && stop === undefined;
     this.stoppedAt = stop;

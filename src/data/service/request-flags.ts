@@ -26,8 +26,6 @@ export interface LookupFlags {
 }
 
 export interface ScanFlags extends ValueFlags {
-  /** Set for a count. A page may then have some of its rows in `bareKeys`. */
-  readonly allowsBareKeys?: boolean | undefined;
   /** Called with the number of rows on each page, before rules hide any. It may throw. */
   readonly onScanned?: ((rows: number) => void) | undefined;
 }

@@ -151,11 +151,9 @@ export interface GetManyResult extends StoreResult {
 export interface Page {
   readonly receipt: ClientReceipt;
   readonly edges: readonly { readonly entry: Entry; readonly cursor: string }[];
-  /** The keys of the rows that have no edge, in any order. See `ScanFlags`. */
-  readonly bareKeys?: readonly string[] | undefined;
   readonly hasNextPage: boolean;
   readonly hasPreviousPage: boolean;
-  /** Set only if the page has bare keys, or ended early after scanning many deleted keys. Otherwise use the edges' cursors. */
+  /** Set only if the page ended early after scanning many deleted keys. Otherwise use the edges' cursors. */
   readonly startCursor?: string;
   readonly endCursor?: string;
 }

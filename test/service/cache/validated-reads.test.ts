@@ -29,8 +29,6 @@ async function openGroups(settings, options, sizes) {
   await clock.advance(1_000);
   const read = (kind, consistency = {}, scope = {}) =>
     here.call(kind, requests[kind], consistency, scope);
-  const readBare = (kind, consistency = {}) =>
-    here.call(kind, { ...requests[kind], allowsBareKeys: true }, consistency);
   const countCalls = (...names) =>
     bench.replicas.flatMap(({ seen }) =>
       seen.filter(({ call, key = 'b' }) => names.includes(call) && key.length === 1),
@@ -38,14 +36,13 @@ async function openGroups(settings, options, sizes) {
   return {
     ...world,
     read,
-    readBare,
     countCalls,
     fresh: async (kind) => rowsOf(await read(kind, {}, uncached)),
     /** The first read starts to follow the logs, and the second is kept. */
-    async warm(kind, consistency, send = read) {
+    async warm(kind, consistency) {
       for (let reads = 0; reads < 6; reads++) {
         await clock.advance(1);
-        if ((await send(kind, consistency)).receipt.validated) return;
+        if ((await read(kind, consistency)).receipt.validated) return;
       }
       throw new Error(`no ${kind} was validated`);
     },
@@ -156,81 +153,6 @@ describe.each(kinds)('a %s', (kind) => {
     for (let reads = 0; reads < 4; reads++)
       expect((await read(kind, {}, scope)).receipt.validated).toBeUndefined();
     expect(countCalls('poll')).toBe(0);
-  });
-});
-
-describe.each(['range', 'find'])('a %s for a count', (kind) => {
-  const keysOf = ({ edges, bareKeys = [] }) => [
-    ...bareKeys,
-    ...edges.map(({ entry }) => entry.key),
-  ];
-
-  test.each(['SIBLINGS', 'MERGE', 'LAST_WRITE_WINS'])(
-    'of a %s keyspace has the keys of an ordinary one, on all pages, after every write elsewhere',
-    async (conflicts) => {
-      const { here, there, clock } = await openGroups({ conflicts });
-      const random = seededRandom(11);
-      const pick = (list) => list[Math.floor(random.next() * list.length)];
-      let bareHits = 0;
-      // Without `equal`, a key can also move within a page, and between pages.
-      const args = kind === 'find' ? { index: 'byGroup', to: '3', first: 3 } : requests.range;
-      async function walk(flags, scope, after?) {
-        const page = await here.call(kind, { ...args, ...flags, after }, {}, scope);
-        if (page.receipt.validated && page.bareKeys?.length > 0) bareHits += 1;
-        const cursor = page.endCursor ?? page.edges.at(-1)?.cursor;
-        return [keysOf(page).sort(), ...(page.hasNextPage ? await walk(flags, scope, cursor) : [])];
-      }
-      for (let step = 0; step < 120; step++) {
-        const [key, group] = [pick([...'abcdefghix']), pick([1, 1, 2, 3])];
-        const action = pick(['put', 'put', 'put', 'expiring', 'delete', 'wait']);
-        if (action === 'delete') await there.call('delete', { key });
-        else if (action === 'wait') await clock.advance(700);
-        else await there.put(key, { group, step }, action === 'put' ? {} : { ttlSeconds: 1 });
-        const pages = await walk({ allowsBareKeys: true }, {});
-        expect([step, pages.flat().sort()]).toEqual([
-          step,
-          (await walk({}, uncached)).flat().sort(),
-        ]);
-      }
-      expect(bareHits).toBeGreaterThan(30);
-    },
-  );
-
-  test('is kept although its values are too large for that, and reads only a row that changes', async () => {
-    const options = { readCache: { maxBytes: 200_000 } };
-    const { read, readBare, warm, there, countCalls } = await openGroups({}, options);
-    const large = { group: 1, text: 'x'.repeat(50_000) };
-    for (const key of 'bd') await there.put(key, large);
-    await warm(kind, {}, readBare);
-    await there.put('d', { ...large, isNew: true });
-    const scans = countCalls('scan', 'sum');
-    expect(keysOf(await readBare(kind))).toEqual(['b', 'd', 'f']);
-    expect(countCalls('scan', 'sum')).toBe(scans);
-    expect(rowsOf(await read(kind)).rows).toHaveLength(3);
-  });
-
-  test.each([
-    ['put', { key: 'c', value: '{"group":1}' }, ['b', 'c', 'd']],
-    ['delete', { key: 'd' }, ['b', 'f', 'h']],
-  ])("reflects a session's %s that the witnesses lack", async (method, args, keys) => {
-    const { bench, readBare, warm, there } = await openGroups();
-    const level = 'SESSION';
-    await warm(kind, { level }, readBare);
-    const only = bench.replica('eu-3');
-    for (const replica of bench.replicas) if (replica !== only) replica.only('swap', 'refuse');
-    const { session } = await there.call(method, args, { level });
-    for (const replica of bench.replicas) replica.all(undefined);
-    expect(keysOf(await readBare(kind, { level, session })).sort()).toEqual(keys);
-  });
-
-  test('keeps the cell of a version whose dependencies a session must inherit', async () => {
-    const { readBare, warm, there } = await openGroups();
-    const level = 'CAUSAL';
-    const { session } = await there.put('z', { group: 2 }, {}, { level });
-    await there.put('c', { group: 1 }, {}, { level, session });
-    await warm(kind, {}, readBare);
-    const { edges, bareKeys } = await readBare(kind);
-    expect([bareKeys, keysOf({ edges })]).toEqual([['b', 'd'], ['c']]);
   });
 });
 

@@ -11,7 +11,6 @@ import { keyAfter, type KeyBounds } from '../../../replication/placement/key-bou
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { ReadOptions } from '../read/reader.ts';
-import { staysBare, withBareKeys, type PlaceOf, type Row, type Rows } from './bare-keys.ts';
 import { asFresh, freshPlan } from './bound.ts';
 import type { CacheEntry, Dependencies, Witnesses } from './cache-entry.ts';
 import type { CacheLookup } from './cache-lookup.ts';
@@ -20,9 +19,17 @@ import type { Filled } from './keyspace-cache.ts';
 import type { CachedRead, ReadCache } from './read-cache.ts';
 import { detached } from '../../../base/runtime/detached.ts';
 import { cellBytes, detachedCell, nextExpiryMs } from './sizes.ts';
-import { mapWithPauses, withPauses } from '../../../base/runtime/pauses.ts';
+import { withPauses } from '../../../base/runtime/pauses.ts';
 
-interface Page extends Rows {
+interface Row {
+  readonly key: string;
+  readonly cell: Cell;
+  readonly position?: string;
+}
+
+interface Page {
+  readonly rows: readonly Row[];
+  readonly more: boolean;
   readonly receipt: Receipt;
   readonly basis?: PageBasis | undefined;
 }
@@ -47,8 +54,6 @@ export interface PageRequest<P extends Page> {
   readonly variant: string;
   /** Reports whether a row with this cell would keep its place on the page. */
   readonly keepsPlace: (row: Row, cell: Cell) => boolean;
-  /** Set for a forward page whose caller needs only keys. The result may then have `bareKeys`. */
-  readonly placeOf?: PlaceOf | undefined;
   readonly read: (readOptions: ReadOptions) => Promise<P>;
 }
 
@@ -105,14 +110,13 @@ class PageRead<P extends Page> {
   #pageBytes: number | undefined;
 
   constructor(deps: PageDeps, lookup: CacheLookup<P, P>, request: PageRequest<P>) {
-    const { bounds, index, limit, reverse, variant, readOptions, placeOf } = request;
+    const { bounds, index, limit, reverse, variant, readOptions } = request;
     this.#deps = deps;
     this.#lookup = lookup;
     this.#request = request;
     // Neither keys nor terms contain NUL. An upper bound may be empty, which differs from none.
     const range = `${bounds.from ?? ''}\0${bounds.to ?? '\0'}`;
-    const shape = `${limit} ${reverse} ${placeOf !== undefined}`;
-    this.#name = `${readOptions.level.floor} ${index?.id} ${shape} ${range}\0${variant}`;
+    this.#name = `${readOptions.level.floor} ${index?.id} ${limit} ${reverse} ${range}\0${variant}`;
   }
 
   async page(): Promise<P> {
@@ -191,17 +195,10 @@ class PageRead<P extends Page> {
 
   /** Rows to keep are copied, because they would keep alive everything that the scan has passed. */
   async #readPage(): Promise<P> {
-    const { keyspace, read, readOptions, placeOf } = this.#request;
+    const { keyspace, read, readOptions } = this.#request;
     const lookup = this.#lookup;
     lookup.count('miss');
-    const full = await read(readOptions);
-    const { clock } = this.#deps.coordinator;
-    const places =
-      placeOf &&
-      mapWithPauses(clock, full.rows, (row) => row.position ?? placeOf(row.key, row.cell));
-    const page = places
-      ? withBareKeys(full, places instanceof Promise ? await places : places)
-      : full;
+    const page = await read(readOptions);
     this.#pageBytes = pageBytes(page, keyspace);
     const isBounded = lookup.isBounded || lookup.table.entries.get(this.#name)?.isBounded;
     if (!isBounded && !lookup.cache.mayWatch(this.#pageBytes)) return page;
@@ -222,9 +219,9 @@ class PageRead<P extends Page> {
   /** Returns the page's rows with new cells for `keys`, or undefined if the witnesses would now give another page. */
   async #readRows(page: P, { keys, witnesses }: ChangedRows): Promise<readonly Row[] | undefined> {
     const { coordinator, cluster } = this.#deps;
-    const { keyspace, readOptions, keepsPlace, limit, bounds, placeOf } = this.#request;
-    // The byte limit has ended this page, so smaller rows would make room for more. A count can do without them.
-    if (!placeOf && page.more && page.rows.length < limit) return undefined;
+    const { keyspace, readOptions, keepsPlace, limit } = this.#request;
+    // The byte limit has ended this page, so smaller rows would make room for more.
+    if (page.more && page.rows.length < limit) return undefined;
     const ids = witnesses.spans.map(({ tail }) => tail.replica.id);
     const placed = keys.map((key) => preferring(ids, cluster.placeKey(keyspace, key)));
     const { plan } = readOptions;
@@ -235,13 +232,10 @@ class PageRead<P extends Page> {
       if (!result || !agreeingReplicas(result.receipt)?.every((id) => ids.includes(id)))
         return undefined;
       const [row, { cell }] = [rows[index], result];
-      const stays = withPauses(coordinator.clock, () =>
-        row
-          ? !intentOf(cell) && keepsPlace(row, cell)
-          : placeOf && staysBare(page, { key, cell }, { bounds, placeOf }),
-      );
+      if (!row || intentOf(cell)) return undefined;
+      const stays = withPauses(coordinator.clock, () => keepsPlace(row, cell));
       if (!(stays instanceof Promise ? await stays : stays)) return undefined;
-      if (row) rows[index] = { ...row, cell: forReading(cell) };
+      rows[index] = { ...row, cell: forReading(cell) };
     }
     const bytes = rows.reduce((sum, { cell }) => sum + valueBytes(cell), 0);
     return rows.length === 1 || bytes <= coordinator.pageBytes ? rows : undefined;
@@ -249,15 +243,15 @@ class PageRead<P extends Page> {
 
   #toFilled(page: P, sentWallMs: number): Filled<P> {
     const { keyspace, index, bounds, reverse } = this.#request;
-    const { rows, bareKeys = [], basis, receipt } = page;
+    const { rows, basis, receipt } = page;
     const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
     const isSettled = basis && !all.some(({ cell }) => intentOf(cell));
     const dependencies = {
-      keys: index ? all.map(({ key }) => key).concat(bareKeys) : [],
+      keys: index ? all.map(({ key }) => key) : [],
       range: detachedBounds(scannedRange(bounds, { reverse, next: basis?.next })),
       within: detachedBounds(this.#within),
       index,
-      rows: rows.map(({ key }) => key).concat(bareKeys),
+      rows: rows.map(({ key }) => key),
     };
     return {
       name: this.#name,
@@ -269,10 +263,9 @@ class PageRead<P extends Page> {
   }
 }
 
-function pageBytes({ rows, bareKeys = [], basis }: Page, keyspace: Keyspace): number {
+function pageBytes({ rows, basis }: Page, keyspace: Keyspace): number {
   const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
   let bytes = 1_000;
-  for (const key of bareKeys) bytes += 200 + 2 * key.length;
   for (const { key, cell, position = '' } of all)
     bytes += 200 + key.length + position.length + cellBytes(forReading(cell), keyspace);
   return bytes;

@@ -19,7 +19,6 @@ import {
 import { skippedTerm, termAt } from '../../../replication/indexing/terms.ts';
 import { prefixBounds } from '../../../replication/placement/key-bounds.ts';
 import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
-import type { Rows } from '../cache/bare-keys.ts';
 import { asFresh } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
@@ -204,8 +203,7 @@ async function readQuery(
   const { keyspace, readOptions, flags } = read;
   const selection = select(read.index, query);
   const page = await readPage(deps, read, selection, query);
-  const { bareKeys } = page;
-  flags.onScanned?.(page.rows.length + page.foreignRows + (bareKeys?.length ?? 0));
+  flags.onScanned?.(page.rows.length + page.foreignRows);
   const omitValues = shouldOmitValues(keyspace, flags);
   const reverse = query.last !== undefined;
   const edges: IndexEdge[] = [];
@@ -217,7 +215,6 @@ async function readQuery(
   }
   const result = {
     edges,
-    ...(bareKeys && { bareKeys }),
     hasNextPage: reverse ? query.before !== undefined : page.more,
     hasPreviousPage: reverse ? page.more : query.after !== undefined,
     receipt: withLevel(keyspace, readOptions, page.receipt),
@@ -306,10 +303,10 @@ async function resolveIndex(
 
 async function readPage(
   deps: FindDeps,
-  { keyspace, readOptions, knownCells, flags, calls }: IndexRead,
+  { keyspace, readOptions, knownCells, calls }: IndexRead,
   selection: Selection,
   args: IndexQuery,
-): Promise<IndexPage> {
+): Promise<FoundPage> {
   const { limit, reverse } = checkPage(args.first, args.last);
   const keyPrefix = keyPrefixOf(keyspace, selection.index, args);
   const narrowed = boundsOfKeyPrefix(selection, { equal: args.equal, keyPrefix });
@@ -328,7 +325,7 @@ async function readPage(
   const { merges, isLww } = policies[keyspace.conflicts];
   const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
   const known = knownCells && (await knownCells(keyPrefix));
-  const page = await readCachedPage<IndexPage>(deps, {
+  const page = await readCachedPage(deps, {
     limit,
     reverse,
     keyspace,
@@ -338,7 +335,6 @@ async function readPage(
     keyBounds: prefixBounds(keyPrefix),
     variant: `${from}\0${to}\0${keyPrefix}${placement}`,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
-    placeOf: flags.allowsBareKeys && !reverse ? positionOf : undefined,
     read,
   });
   if (!known) return page;
@@ -353,7 +349,6 @@ interface IndexSelection {
   readonly selection: Selection;
 }
 
-type IndexPage = FoundPage & Pick<Rows, 'bareKeys'>;
 type KnownCells = ReadonlyMap<string, Cell>;
 type IndexScan = Pick<
   FindOptions,
@@ -361,7 +356,7 @@ type IndexScan = Pick<
 >;
 
 /** Reports for each of the session's keys whether a page that was read without it would be the same with it. */
-function reflectsEach(clock: Clock, { rows, bareKeys, basis }: IndexPage, scan: IndexScan) {
+function reflectsEach(clock: Clock, { rows, basis }: FoundPage, scan: IndexScan) {
   const { known = [], bounds, reverse, positionOf } = scan;
   const evaluated = new Map(
     [...rows, ...(basis?.others ?? [])].map(({ key, cell }) => [key, cell]),
@@ -370,7 +365,6 @@ function reflectsEach(clock: Clock, { rows, bareKeys, basis }: IndexPage, scan: 
   return mapWithPauses(clock, [...known], ([key, cell]) => {
     const own = evaluated.get(key);
     if (own) return digestOf(forReading(own)) === digestOf(forReading(cell));
-    if (bareKeys?.includes(key)) return false;
     const position = positionOf(key, cell);
     return position === undefined || !contains({ from, to }, position);
   });

@@ -15,7 +15,6 @@ import { badInput } from '../../../base/errors.ts';
 import { compareKeys } from '../../../replication/placement/key-order.ts';
 import { checkPage } from '../request/validation.ts';
 import { checkBound } from '../../metadata/keyspaces/key-checks.ts';
-import type { PlaceOf, Rows } from '../cache/bare-keys.ts';
 import { readCachedPage, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
@@ -59,7 +58,6 @@ interface RangeRequest {
   readonly args: RangeArguments;
   readonly readOptions: ReadOptions;
   readonly omitValues?: boolean | undefined;
-  readonly allowsBareKeys?: boolean | undefined;
 }
 
 /** A page whose values are not returned may be this many times larger, because they are discarded after the read. */
@@ -79,20 +77,14 @@ function withLargerPages(rangeDeps: RangeDeps): RangeDeps {
 export async function readRange(
   baseDeps: RangeDeps,
   keyspace: Keyspace,
-  { args, readOptions, omitValues = false, allowsBareKeys }: RangeRequest,
+  { args, readOptions, omitValues = false }: RangeRequest,
 ): Promise<Page> {
   const rangeDeps = omitValues ? withLargerPages(baseDeps) : baseDeps;
   const { deps, cluster, signer, reader, cache } = rangeDeps;
   const { limit, reverse } = checkPage(args.first, args.last);
   const bounds = applyCursors(rangeBounds(args), signer, keyspace, args);
   const size = { limit, reverse };
-  // A session level checks every row's cell against the session.
-  const mayBeBare = allowsBareKeys && !reverse && readOptions.level.floor === 'none';
-  const placeOf: PlaceOf = (key, cell) =>
-    toEntry(keyspace, key, { cell, nowMs: deps.clock.nowMs(), ignoresLosers: true }).live.length > 0
-      ? key
-      : undefined;
-  const reading = readCachedPage<RangePage & Pick<Rows, 'bareKeys'>>(
+  const reading = readCachedPage<RangePage>(
     { coordinator: deps, cluster, cache },
     {
       ...size,
@@ -101,7 +93,6 @@ export async function readRange(
       bounds,
       variant: omitValues ? 'keys' : 'values',
       keepsPlace: (_row, cell) => isLive(cell, deps.clock.nowMs()),
-      placeOf: mayBeBare ? placeOf : undefined,
       read: (options) => {
         const resolve: ResolveIntent = (key, cell) => reader.resolved(keyspace, key, cell, options);
         return readLeadingRanges(cluster.placeRange(keyspace, bounds), {
@@ -133,7 +124,6 @@ export async function readRange(
       ? {}
       : { [reverse ? 'startCursor' : 'endCursor']: signCursor(signer, keyspace, upTo) }),
     edges: rows.map((entry) => new Edge(omitValues ? withoutValues(entry) : entry, signer)),
-    ...(page.bareKeys && { bareKeys: page.bareKeys }),
     // A cursor implies that a key existed on its other side. Whether it still exists is not checked.
     hasNextPage: reverse ? args.before !== undefined : covered.more,
     hasPreviousPage: reverse ? covered.more : args.after !== undefined,

@@ -24,9 +24,9 @@ export async function range(
   const { session, ...page } = await readRange(
     { deps: coordinator, cluster, signer, cache, reader },
     keyspace,
-    { args, readOptions, omitValues, allowsBareKeys: args.allowsBareKeys },
+    { args, readOptions, omitValues },
   );
-  args.onScanned?.(page.edges.length + (page.bareKeys?.length ?? 0));
+  args.onScanned?.(page.edges.length);
   if (!omitValues) for (const { entry } of page.edges) countEntries(call.responseSize, entry);
   return requests.finish(scope, await requests.fitSession(scope, session), {
     ...page,

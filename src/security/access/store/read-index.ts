@@ -31,7 +31,7 @@ type IndexQuery = Request<'findEach'>['queries'][number];
 type FirstPages = ReadonlyMap<IndexQuery, Page | undefined>;
 
 /** Rules need the value of every row. */
-const withValues = { omitValues: false, allowsBareKeys: false } as const;
+const withValues = { omitValues: false } as const;
 /** Bounds the pages and lookups that wait in memory to be filtered. */
 const maxQueriesTogether = 100;
 

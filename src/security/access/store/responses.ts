@@ -79,12 +79,10 @@ export class Responses {
     };
   }
 
-  /** Only a read that the rules allow in full has bare keys. See `unfilteredOptions`. */
   #rowsOf(page: Page): Omit<Page, 'receipt'> {
-    const { bareKeys, hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
+    const { hasNextPage, hasPreviousPage, startCursor, endCursor } = page;
     return {
       edges: page.edges.map((edge) => new UserEdge(this, edge)),
-      ...(bareKeys && { bareKeys }),
       hasNextPage,
       hasPreviousPage,
       ...(startCursor !== undefined && { startCursor: this.token(startCursor) }),

@@ -73,7 +73,7 @@ function readsIfShown(request: UserRequest, call: Call): UnfilteredReads | undef
 function isCutBySize(page: Page, args: PageRequest): boolean {
   const { limit, reverse } = checkPage(args.first, args.last);
   const hasMore = reverse ? page.hasPreviousPage : page.hasNextPage;
-  const isStopped = (page.startCursor ?? page.endCursor ?? page.bareKeys) !== undefined;
+  const isStopped = (page.startCursor ?? page.endCursor) !== undefined;
   return hasMore && !isStopped && page.edges.length > 0 && page.edges.length < limit;
 }
 

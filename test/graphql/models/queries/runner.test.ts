@@ -540,7 +540,7 @@ describe('a USER', () => {
       );
       // Each hidden record stands for a stretch at which the store ends a page.
       const range = async (as, args, ...rest) => {
-        const unfiltered = { ...args, first: 1, allowsBareKeys: false };
+        const unfiltered = { ...args, first: 1 };
         const found = await store.range(admin, unfiltered, ...rest);
         const [edge] = found.edges;
         if (!edge?.entry.live[0].value.includes('99')) return found;
