@@ -99,6 +99,8 @@ export type StringFilter = {
   lt?: string | null | undefined;
   /** Is at most this value. A missing value does not match. */
   lte?: string | null | undefined;
+  /** Has all of these words, ignoring case and accents. The last may be the start of a word. A search without words matches every record. `@searchable` gives it an index. */
+  matches?: string | null | undefined;
   /** Does not equal this value. A missing value matches, unless this is null. */
   ne?: string | null | undefined;
   /** Equals none of these values. A missing value matches. */

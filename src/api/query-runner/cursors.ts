@@ -74,8 +74,8 @@ export class QueryCursors {
 
   #scope(): string {
     const fields = this.#order.fields.map(
-      ({ path, direction, ignoreCase, isDecimal }) =>
-        `${path.join('.')} ${direction}${ignoreCase ? ' i' : ''}${isDecimal ? ' d' : ''}`,
+      ({ path, direction, ignoreCase, ignoreAccents, isDecimal }) =>
+        `${path.join('.')} ${direction}${ignoreCase ? ' i' : ''}${ignoreAccents ? ' a' : ''}${isDecimal ? ' d' : ''}`,
     );
     return `${this.#model}:${fields.join(',')}`;
   }

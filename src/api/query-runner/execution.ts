@@ -10,7 +10,7 @@ import {
   withIds,
   type Join,
 } from '../../data/queries/joins.ts';
-import { matches, type Row } from '../../data/queries/matches.ts';
+import { matches, matchesBriefly, matchingSteps, type Row } from '../../data/queries/matches.ts';
 import { memberBytes } from '../../data/queries/page-collector.ts';
 import {
   adviseIndex,
@@ -22,7 +22,7 @@ import {
 import type { Filter, Query, RelatedFilter } from '../../data/queries/query.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
-import { mapInSlices } from '../../base/runtime/time-slices.ts';
+import { finishInSlices, mapInSlices } from '../../base/runtime/time-slices.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { decodedBytes } from './decode-values.ts';
@@ -297,7 +297,7 @@ export class Execution {
     return isStop(outcome) ? outcome : undefined;
   }
 
-  /** Checks one relation at a time, for all records that are still undecided. */
+  /** Finishes the conditions on long values. Then checks one relation at a time, for all undecided records. */
   async #decideRelations(
     model: Model,
     results: readonly { task: Task; records: readonly Examined[] }[],
@@ -307,6 +307,9 @@ export class Execution {
         .filter(({ isMatch }) => isMatch === undefined)
         .map((record) => ({ record, filter: task.query.filter })),
     );
+    for (const { record, filter } of open)
+      record.isMatch = await finishInSlices(this.#deps.clock, matchingSteps(filter, record.row));
+    open = open.filter(({ record }) => record.isMatch === undefined);
     const joins = new Map<RelatedFilter, Join>();
     for (const related of new Set(
       [...new Set(open.map(({ filter }) => filter))].flatMap(relationsIn),
@@ -434,12 +437,10 @@ export function countOf(scans: readonly OpenScan[]): number {
   return scans.reduce((sum, { count }) => sum + count, 0);
 }
 
-const undecided = (): undefined => undefined;
-
 function examine({ shape }: Model, { keyWeight, query }: Task, entry: Entry): Examined {
   const row = keyWeight === undefined ? toRow(shape, entry) : { id: entry.key, values: {} };
   const bytes = entryBytes + 2 * valueBytes(entry.cell) + decodedBytes(row.values);
-  const isMatch = keyWeight !== undefined || matches(query.filter, row, undecided);
+  const isMatch = keyWeight !== undefined || matchesBriefly(query.filter, row);
   return { entry, row, bytes, isMatch };
 }
 

@@ -6,7 +6,10 @@ import { compareKeys } from '../../replication/placement/key-order.ts';
 import type { Collation, Scalar } from './query.ts';
 
 /** Returns how a field, or each of its elements, compares in its indexes. */
-export function collationOf(field: Pick<Field, 'type' | 'isCaseInsensitive'>): Collation {
+export function collationOf(
+  field: Pick<Field, 'type' | 'isCaseInsensitive' | 'ignoresAccents'>,
+): Collation {
+  if (field.ignoresAccents) return { ignoreCase: true, ignoreAccents: true };
   if (field.isCaseInsensitive) return { ignoreCase: true };
   return isDecimalType(field.type) ? { isDecimal: true } : {};
 }

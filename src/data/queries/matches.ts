@@ -1,7 +1,9 @@
 import { memoize } from '../../base/runtime/memoize.ts';
-import { parseSearch, wordsOf } from '../../replication/indexing/words.ts';
+import type { Steps } from '../../base/runtime/time-slices.ts';
+import { parseSearch, wordsOf, type Search } from '../../replication/indexing/words.ts';
 import { comparable, compareValues } from './collation.ts';
 import type { FieldFilter, Filter, Path, RelatedFilter, Scalar } from './query.ts';
+import { hasSubstring } from './substring.ts';
 
 /** A record as its client sees it, with defaults. */
 export interface Row {
@@ -14,20 +16,54 @@ export type DecideRelated = (filter: RelatedFilter) => boolean | undefined;
 
 /** Evaluates a filter. Returns undefined if the result depends on a relation that `related` leaves undecided. */
 export function matches(filter: Filter, row: Row, related: DecideRelated): boolean | undefined {
+  return evaluate(filter, { row, related, allowance: Infinity });
+}
+
+const undecided = (): undefined => undefined;
+/** The characters that conditions may pass over without a pause. The slowest take about 20 ns for each. */
+const stepCharacters = 262_144;
+
+/** Does a bounded amount of work. Returns undefined if the result needs a relation, or `matchingSteps`. */
+export function matchesBriefly(filter: Filter, row: Row): boolean | undefined {
+  return evaluate(filter, { row, related: undecided, allowance: stepCharacters });
+}
+
+/** Evaluates a filter without its relations, and pauses between conditions on long values. `matches` is then quick. */
+export function* matchingSteps(filter: Filter, row: Row): Steps<boolean | undefined> {
+  const evaluation = { row, related: undecided, allowance: 0 };
+  for (;;) {
+    evaluation.allowance = stepCharacters;
+    const result = evaluate(filter, evaluation);
+    if (result !== undefined || evaluation.allowance > 0) return result;
+    yield;
+  }
+}
+
+interface Evaluation {
+  readonly row: Row;
+  readonly related: DecideRelated;
+  /** The characters left in this step. Without any, new conditions on long values stay undecided. */
+  allowance: number;
+  /** The words of each searched field. They take many times the memory of its text, so the row does not keep them. */
+  words?: Map<string, ReadonlySet<string>>;
+}
+
+function evaluate(filter: Filter, evaluation: Evaluation): boolean | undefined {
+  const { row, related } = evaluation;
   switch (filter.kind) {
     case 'and':
     case 'or': {
       const decisive = filter.kind === 'or';
       let result: boolean | undefined = !decisive;
       for (const part of filter.filters) {
-        const matched = matches(part, row, related);
+        const matched = evaluate(part, evaluation);
         if (matched === decisive) return decisive;
         if (matched === undefined) result = undefined;
       }
       return result;
     }
     case 'not': {
-      const matched = matches(filter.filter, row, related);
+      const matched = evaluate(filter.filter, evaluation);
       return matched === undefined ? undefined : !matched;
     }
     case 'related':
@@ -35,7 +71,7 @@ export function matches(filter: Filter, row: Row, related: DecideRelated): boole
     case 'isNull':
       return valueAt(row, filter.path) === null;
     default:
-      return matchesField(filter, row);
+      return decideField(filter, evaluation);
   }
 }
 
@@ -47,21 +83,43 @@ export function valueAt({ id, values }: Row, path: Path): unknown {
   return value;
 }
 
-function matchesField(filter: FieldFilter, row: Row): boolean {
-  if (filter.kind === 'matches') {
-    const { words, prefix } = parseSearch(filter.value);
-    const own = wordsOf(
-      [valueAt(row, filter.path)]
-        .flat()
-        .filter((one) => typeof one === 'string')
-        .join(' '),
-    );
-    return (
-      words.every((word) => own.includes(word)) &&
-      (prefix === undefined || own.some((word) => word.startsWith(prefix)))
-    );
+/** The results of slow conditions. A row is evaluated again after each pause, and after each relation is read. */
+const resultsOf = memoize<Row, Map<FieldFilter, boolean>>(() => new Map());
+const minSlowLength = 1_024;
+
+function decideField(filter: FieldFilter, evaluation: Evaluation): boolean | undefined {
+  const stored = valueAt(evaluation.row, filter.path);
+  const length = typeof stored === 'string' || Array.isArray(stored) ? stored.length : 0;
+  if (length < minSlowLength) return matchesField(filter, stored, evaluation);
+  const results = resultsOf(evaluation.row);
+  if (!results.has(filter) && evaluation.allowance > 0) {
+    evaluation.allowance -= length;
+    results.set(filter, matchesField(filter, stored, evaluation));
   }
-  const value = comparableAt(row, filter);
+  return results.get(filter);
+}
+
+const searchOf = memoize(({ value }: { readonly value: string }) => parseSearch(value));
+
+function hasWords(own: ReadonlySet<string>, { words, prefix }: Search): boolean {
+  if (!words.every((word) => own.has(word))) return false;
+  if (prefix === undefined) return true;
+  for (const word of own) if (word.startsWith(prefix)) return true;
+  return false;
+}
+
+function wordsAt(evaluation: Evaluation, path: Path): ReadonlySet<string> {
+  const [name, text] = [path.join('.'), valueAt(evaluation.row, path)];
+  const words =
+    evaluation.words?.get(name) ?? new Set(typeof text === 'string' ? wordsOf(text) : []);
+  (evaluation.words ??= new Map()).set(name, words);
+  return words;
+}
+
+function matchesField(filter: FieldFilter, stored: unknown, evaluation: Evaluation): boolean {
+  if (filter.kind === 'matches')
+    return hasWords(wordsAt(evaluation, filter.path), searchOf(filter));
+  const value = comparableAt(evaluation.row, filter, stored);
   if (value === null) return false;
   switch (filter.kind) {
     case 'in':
@@ -71,19 +129,22 @@ function matchesField(filter: FieldFilter, row: Row): boolean {
     case 'startsWith':
       return typeof value === 'string' && value.startsWith(String(operandOf(filter)));
     case 'contains':
-      return typeof value === 'string' && value.includes(String(operandOf(filter)));
+      return typeof value === 'string' && hasSubstring(value, String(operandOf(filter)));
     default:
       return bounds[filter.kind](compareValues(value as Scalar, operandOf(filter), filter));
   }
 }
 
 const foldedFieldsOf = memoize<Row, Map<string, unknown>>(() => new Map());
+const foldedNameOf = memoize(
+  ({ path, ignoreCase, ignoreAccents }: FieldFilter) =>
+    `${path.join('.')} ${ignoreCase} ${ignoreAccents}`,
+);
 
 /** Returns a field's `comparable` value or elements. Folding is slow, so all conditions on a field share one. */
-function comparableAt(row: Row, filter: FieldFilter): unknown {
-  const stored = valueAt(row, filter.path);
+function comparableAt(row: Row, filter: FieldFilter, stored: unknown): unknown {
   if (!filter.ignoreCase && !filter.isDecimal) return stored;
-  const [folded, name] = [foldedFieldsOf(row), `${filter.path.join('.')} ${filter.ignoreCase}`];
+  const [folded, name] = [foldedFieldsOf(row), foldedNameOf(filter)];
   const fold = (value: unknown): unknown => comparable(value, filter);
   if (!folded.has(name)) folded.set(name, Array.isArray(stored) ? stored.map(fold) : fold(stored));
   return folded.get(name);

@@ -5,10 +5,8 @@
  */
 import * as generated from './fold-tables.generated.ts';
 
-/** For ASCII and the common Latin and Cyrillic letters, folding is lowercasing in every version of Unicode. */
-const needsTables = /[^\0-\x7f\u00c0-\u00de\u00e0-\u00ff\u0400-\u045f]/;
-/** Nothing combines with a following ASCII character, so a run of others depends only on the one before it. */
-const runs = /[A-Z]+(?![^\0-\x7f])|[\0-\x7f]?[^\0-\x7f]+/g;
+/** For ASCII and the common Latin letters, folding is lowercasing in every version of Unicode. */
+const needsTables = /[^\0-\x7f\u00c0-\u00de\u00e0-\u00ff]/;
 
 /**
  * Returns one spelling for all strings that differ only in case or Unicode composition: the NFC of the full case folding
@@ -18,7 +16,7 @@ const runs = /[A-Z]+(?![^\0-\x7f])|[\0-\x7f]?[^\0-\x7f]+/g;
  * a prefix of "ΟΣΑ".
  */
 export function foldCase(text: string): string {
-  return needsTables.test(text) ? text.replace(runs, foldRun) : text.toLowerCase();
+  return needsTables.test(text) ? foldByTables(text) : text.toLowerCase();
 }
 
 /**
@@ -67,6 +65,60 @@ function loadAccented(): NonNullable<typeof accented> {
   }
   plain.delete('й');
   return { pattern: new RegExp(`[${[...plain.keys()].join('')}${accent.source}]`, 'gv'), plain };
+}
+
+/** Looks up one code unit at a time. A run of complex units is folded with the unit before it, which it may change. */
+function foldByTables(text: string): string {
+  scratch ??= Buffer.alloc(65_536);
+  // No character grows more than threefold.
+  const bytes = 6 * text.length <= scratch.length ? scratch : Buffer.allocUnsafe(6 * text.length);
+  let runs: Map<string, string> | undefined;
+  let end = 0;
+  for (let at = 0; at < text.length;) {
+    const unit = foldUnit(text.charCodeAt(at++));
+    if (unit !== complex && unit !== expanding) {
+      end = writeUnit(bytes, end, unit);
+      continue;
+    }
+    const before = unit === complex && at > 1 ? 1 : 0;
+    const start = at - 1 - before;
+    while (at < text.length && foldUnit(text.charCodeAt(at)) === complex) at += 1;
+    const run = text.slice(start, at);
+    let folded = (runs ??= new Map<string, string>()).get(run);
+    if (folded === undefined) runs.set(run, (folded = foldRun(run)));
+    end -= 2 * before;
+    for (let n = 0; n < folded.length; n++) end = writeUnit(bytes, end, folded.charCodeAt(n));
+  }
+  return bytes.toString('utf16le', 0, end);
+}
+
+let scratch: Buffer | undefined;
+
+function writeUnit(bytes: Buffer, at: number, unit: number): number {
+  bytes[at] = unit;
+  bytes[at + 1] = unit >> 8;
+  return at + 2;
+}
+
+/** These are surrogates, so none is the folding of a simple unit. */
+const [unknown, complex, expanding] = [0xd800, 0xd801, 0xd802];
+const foldedUnits = new Uint16Array(0x10000).fill(unknown).fill(complex, 0xd800, 0xe000);
+
+/** Returns `complex` if the unit can combine or change places with an earlier one, and `expanding` if it folds to several. */
+function foldUnit(unit: number): number {
+  const known = foldedUnits[unit] ?? unknown;
+  return known === unknown ? (foldedUnits[unit] = classify(unit)) : known;
+}
+
+function classify(unit: number): number {
+  const tables = (loaded ??= loadTables());
+  const parts: number[] = [];
+  decompose(unit, parts, tables);
+  const [first = unit] = parts;
+  const isJamo = isIn(vowels, first) || isIn(trailing, first);
+  if (isJamo || tables.classOf(first) !== 0 || tables.composites.has(first)) return complex;
+  const folded = foldRun(String.fromCharCode(unit));
+  return folded.length === 1 ? folded.charCodeAt(0) : expanding;
 }
 
 function foldRun(run: string): string {

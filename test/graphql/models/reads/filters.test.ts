@@ -227,6 +227,37 @@ describe.each([true, false])('compiled: %s', (compiled) => {
     }));
 });
 
+test('a text is accepted up to its limit, and refused with the limit beyond it', () =>
+  withPosts(async ({ run }) => {
+    const query =
+      'query ($title: StringFilter!) { posts(where: { title: $title }) { totalCount } }';
+    const errorsOf = async (title) => (await run(query, { variables: { title } })).errors;
+    const longest = 'я'.repeat(131_072);
+    for (const [limit, titleWith] of [
+      [1_000, (more) => ({ matches: '𠮷'.repeat(1_000) + more })],
+      [262_144, (more) => ({ contains: longest + more })],
+      [1_048_576, (more) => ({ notIn: [...Array(4).fill(longest), more] })],
+    ]) {
+      expect(await errorsOf(titleWith(''))).toBeUndefined();
+      expect(await errorsOf(titleWith('a'))).toMatchObject([
+        {
+          message: expect.stringContaining(`(limit ${limit})`),
+          extensions: { code: 'BAD_USER_INPUT', limit },
+        },
+      ]);
+    }
+  }));
+
+test('the last of many conditions on a long value decides', () =>
+  withPosts(async ({ run, put }) => {
+    await put('Post', 'f', { ...posts.a, place: { city: 'Oslo'.padEnd(200_000) } });
+    const or = Array.from('12345o').map((text) => `{ city: { matches: "${text}" } }`);
+    const { data } = await run(
+      `{ posts(where: { place: { or: [${or}] } }) { totalCount nodes { id } } }`,
+    );
+    expect([ids(data.posts), data.posts.totalCount]).toEqual(['df', 2]);
+  }));
+
 test('a count does not change the cursors of a plain list', () =>
   withPosts(async ({ run }) => {
     const { data } = await run('{ posts(first: 2) { totalCount pageInfo { endCursor } } }');

@@ -1,5 +1,5 @@
 /** Evaluates `where` and `orderBy` as a gateway does. Both sides must match `test/fixtures/filters.json`. */
-import { foldCase } from '../../sync/fold-case.ts';
+import { foldAccents, foldCase } from '../../sync/fold-case.ts';
 import type { IndexValue, Position } from '../../sync/index-order.ts';
 import { compareKeys } from '../../sync/key-order.ts';
 import {
@@ -11,6 +11,7 @@ import {
   type Values,
 } from './catalog.ts';
 import { decimalKey, isDecimalType } from './decimal.ts';
+import { compileSearch } from './search.ts';
 import { coerce } from './values.ts';
 
 /** Returns undefined if the result depends on related records, which only a gateway can decide. */
@@ -77,11 +78,12 @@ function not(test: Test): Test {
 
 function fieldTest(model: Model, field: Field, input: unknown): Test {
   const { ignoreCase, ...operators } = membersOf(input);
-  const fold = ignoreCase === true ? folded : comparableOf(field);
+  const fold = ignoreCase === true && !field.isCaseInsensitive ? folded : comparableOf(field);
   const valueOf = (operand: unknown) => fold(coerce(model, namedTypeOf(field.type), operand));
   const tests = Object.entries(operators).flatMap(([name, operand]): Test[] => {
     if (operand === undefined || (operand === null && name !== 'eq' && name !== 'ne')) return [];
     if (name === 'isNull') return [(value) => (value === null) === operand];
+    if (name === 'matches') return [searchTest(operand)];
     const operands = [operand].flat().map(valueOf);
     const isAmong = (value: unknown): boolean => operands.includes(fold(value));
     if (name === 'eq' || name === 'in') return [isAmong];
@@ -91,6 +93,12 @@ function fieldTest(model: Model, field: Field, input: unknown): Test {
     return [(value) => value !== null && holds?.(fold(value), operands[0] ?? null) === true];
   });
   return join(false, tests);
+}
+
+function searchTest(search: unknown): Test {
+  const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+  const test = compileSearch(textOf(search));
+  return (value) => test(textOf(value));
 }
 
 const comparisons = new Map<string, (value: IndexValue, operand: IndexValue) => boolean>([
@@ -154,6 +162,8 @@ function asValue(value: unknown): IndexValue {
 
 /** Returns the function that gives a field's values, or its elements, the form in which they compare. */
 export function comparableOf(field: Field | undefined): (value: unknown) => IndexValue {
+  if (field?.ignoresAccents)
+    return (value) => (typeof value === 'string' ? foldAccents(value) : asValue(value));
   if (field?.isCaseInsensitive) return folded;
   return field && isDecimalType(field.type) ? decimalKey : asValue;
 }

@@ -6,6 +6,7 @@ import { nameBeside } from '../../../../data/models/names.ts';
 import { collationOf } from '../../../../data/queries/collation.ts';
 import { everything, type Filter, type Order, type Path } from '../../../../data/queries/query.ts';
 import type { GroupList, Scalar } from '../../../../data/queries/query.ts';
+import { parseSearch } from '../../../../replication/indexing/words.ts';
 import type { Principal } from '../../../../security/tenancy/principal.ts';
 import { parseExactValue } from '../../../compiler/exact-scalars.ts';
 import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
@@ -173,6 +174,8 @@ function readOperators(subject: Subject, field: Field, input: unknown, at: strin
         return [];
       case 'isNull':
         return readIsNull(on.path, value, here);
+      case 'matches':
+        return readSearch(on.path, String(operand(value)));
       case 'eq':
       case 'ne': {
         const equal: Filter =
@@ -194,6 +197,13 @@ function readOperators(subject: Subject, field: Field, input: unknown, at: strin
   // JSON drops an undefined member, so this is what `{ eq: undefined }` becomes in a variable.
   if (filters.length === 0) throw noCondition(at, allowed[0] ?? 'isNull');
   return allOf(filters);
+}
+
+function readSearch(path: Path, text: string): Filter {
+  const { words, prefix } = parseSearch(text);
+  return words.length === 0 && prefix === undefined
+    ? everything
+    : { kind: 'matches', path, value: text };
 }
 
 function readIsNull(path: Path, value: unknown, at: string): Filter {

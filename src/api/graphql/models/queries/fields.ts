@@ -45,6 +45,7 @@ const text = ['startsWith', 'contains'] as const;
 
 export type Operator =
   | (typeof equality | typeof bounds | typeof text)[number]
+  | 'matches'
   | 'ignoreCase'
   | 'has';
 
@@ -54,7 +55,7 @@ export function operatorsOf(type: FieldType): readonly Operator[] {
   if (!isComparable(type)) return ['isNull'];
   if (!isOrdered({ type })) return equality;
   const { name } = namedTypeOf(type);
-  if (name === 'String') return [...equality, ...bounds, ...text, 'ignoreCase'];
+  if (name === 'String') return [...equality, ...bounds, ...text, 'matches', 'ignoreCase'];
   return name === 'ID' ? [...equality, ...bounds, ...text] : [...equality, ...bounds];
 }
 

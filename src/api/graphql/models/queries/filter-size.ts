@@ -10,6 +10,12 @@ export const queryLimits = {
   objects: 200,
   /** The elements of all `in` and `notIn` lists in one `where`. */
   values: 1_000,
+  /** One string, in UTF-8. No stored value is larger. */
+  operandBytes: 262_144,
+  /** All strings in one `where`. It fits 1,000 of the longest IDs. */
+  textBytes: 1_048_576,
+  /** The operand of one `matches`. */
+  searchCharacters: 1_000,
   /** The elements of `orderBy`, and of a grouping's `by`. */
   fields: 8,
 } as const;
@@ -22,8 +28,24 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 export function checkFilterSize(where: unknown, argument: string): void {
   let objects = 0;
   let values = 0;
+  let textBytes = 0;
   const tooLarge = (problem: string, limit: number, advice: string): StoreError =>
     badInput(`Argument "${argument}" ${problem} (limit ${limit}). ${advice}`, argument, { limit });
+  const visitText = (text: string, operator?: string): void => {
+    const { searchCharacters, operandBytes } = queryLimits;
+    if (operator === 'matches' && isLongerThan(text, searchCharacters))
+      throw tooLarge(
+        'has too many characters in "matches"',
+        searchCharacters,
+        'Search for fewer words.',
+      );
+    const bytes = Buffer.byteLength(text);
+    if (bytes > operandBytes)
+      throw tooLarge(`has a string that is too long: ${bytes} bytes`, operandBytes, 'Shorten it.');
+    textBytes += bytes;
+    if (textBytes > queryLimits.textBytes)
+      throw tooLarge('has too many bytes of text', queryLimits.textBytes, 'Split the query.');
+  };
   const visit = (value: unknown, depth: number): void => {
     if (!isObject(value)) return;
     if (depth > queryLimits.depth)
@@ -34,17 +56,26 @@ export function checkFilterSize(where: unknown, argument: string): void {
       );
     if (++objects > queryLimits.objects)
       throw tooLarge('has too many conditions', queryLimits.objects, 'Use "in" for alternatives.');
-    for (const member of Object.values(value)) {
-      if (!Array.isArray(member)) visit(member, depth + 1);
+    for (const [name, member] of Object.entries(value)) {
+      if (typeof member === 'string') visitText(member, name);
+      else if (!Array.isArray(member)) visit(member, depth + 1);
       else for (const item of member) visitItem(item, depth + 1);
     }
   };
   const visitItem = (item: unknown, depth: number): void => {
+    if (typeof item === 'string') visitText(item);
     if (isObject(item)) visit(item, depth);
     else if (++values > queryLimits.values)
       throw tooLarge('lists too many values', queryLimits.values, 'Split the query.');
   };
   visit(where, 1);
+}
+
+/** A character has one or two code units. */
+function isLongerThan(text: string, characters: number): boolean {
+  return (
+    text.length > characters && Array.from(text.slice(0, 2 * characters + 1)).length > characters
+  );
 }
 
 export interface RelationCount {

@@ -25,6 +25,8 @@ const operatorDescriptions: Readonly<Record<Operator, string>> = {
   gte: 'Is at least this value. A missing value does not match.',
   startsWith: 'Starts with this text.',
   contains: 'Contains this text.',
+  matches:
+    'Has all of these words, ignoring case and accents. The last may be the start of a word. A search without words matches every record. `@searchable` gives it an index.',
   ignoreCase: 'Whether the other operators ignore case and Unicode composition. Default: false.',
   has: 'Has this element.',
 };

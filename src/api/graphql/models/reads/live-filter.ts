@@ -7,11 +7,12 @@ import type { Conditions } from '../../../../replication/indexing/selection.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import { conjunctsOf, type Column } from '../../../../data/queries/conditions.ts';
 import { idsIn, joinOf, relationsIn, withIds } from '../../../../data/queries/joins.ts';
-import { matches, type Row } from '../../../../data/queries/matches.ts';
+import { matches, matchingSteps, type Row } from '../../../../data/queries/matches.ts';
 import { indexConditionsOf, partitionsOf } from '../../../../data/queries/plan.ts';
 import type { Filter, RelatedFilter } from '../../../../data/queries/query.ts';
 import { compileRules } from '../../../../data/rules/compile.ts';
 import { memoize } from '../../../../base/runtime/memoize.ts';
+import { finishInSlices, inSlice } from '../../../../base/runtime/time-slices.ts';
 import type { LevelName } from '../../../../data/metadata/levels.ts';
 import type { RangeResult } from '../../../../data/service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
@@ -67,9 +68,12 @@ function createLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
     sources: sourcesOf(selection, scope, link !== undefined || related.length > 0),
     related,
     revealsOverTime: scope.context.principal.role === 'USER' && readsTime(model),
-    matches(entry) {
-      const row = toRow(model.shape, entry);
-      return matches(filter, row, () => undefined) ?? matchesWithRelations(selection, row, scope);
+    // One write reaches every subscriber in the same turn of the event loop.
+    async matches(entry) {
+      const { clock } = scope.context;
+      const row = await inSlice(clock, () => toRow(model.shape, entry));
+      const isMatch = await finishInSlices(clock, matchingSteps(filter, row));
+      return isMatch ?? matchesWithRelations(selection, row, scope);
     },
     linkOf: (entry) =>
       link && link.name !== 'id' ? digest(idsIn(toRow(model.shape, entry), link)) : '',
