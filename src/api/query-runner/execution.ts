@@ -1,6 +1,7 @@
 import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import { idColumn } from '../../data/queries/conditions.ts';
+import type { ImpliedFilters } from '../../data/queries/implied-filter.ts';
 import {
   idsIn,
   joinOf,
@@ -12,19 +13,14 @@ import {
 } from '../../data/queries/joins.ts';
 import { matches, matchesBriefly, matchingSteps, type Row } from '../../data/queries/matches.ts';
 import { memberBytes } from '../../data/queries/page-collector.ts';
-import {
-  adviseIndex,
-  orderings,
-  planQuery,
-  type Plan,
-  type PlanOptions,
-} from '../../data/queries/plan.ts';
+import { adviseIndex, orderings, planQuery, type PlanOptions } from '../../data/queries/plan.ts';
 import type { Filter, Query, RelatedFilter } from '../../data/queries/query.ts';
+import { adviseOwnerIndex, planWithRules, type RulePlan } from '../../data/queries/rule-plan.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { finishInSlices, mapInSlices } from '../../base/runtime/time-slices.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
-import type { Entry } from '../../data/service/store.ts';
+import type { Entry, ReadableRecords } from '../../data/service/store.ts';
 import { decodedBytes } from './decode-values.ts';
 import type { ScanBudget } from './budget.ts';
 import { meterOf, type Batch, type QueryReads } from './reads.ts';
@@ -45,10 +41,10 @@ export interface PlanReport {
   readonly advice?: string | undefined;
 }
 
-export interface Planned {
+export interface Planned extends RulePlan {
   readonly query: Pick<Query, 'filter' | 'order'>;
-  readonly plan: Plan;
   readonly order: NonNullable<PlanOptions['order']>;
+  readonly implied?: ImpliedFilters | undefined;
 }
 
 export interface Examined {
@@ -81,6 +77,8 @@ export interface ExecutionDeps {
   readonly memory: Workspace;
   /** Throws FORBIDDEN if the caller's credential excludes the model. */
   readonly indexesOf: (model: Model) => Promise<readonly ModelIndex[]>;
+  /** Set for a USER. */
+  readonly readableOf?: ((model: Model) => Promise<ReadableRecords | undefined>) | undefined;
   readonly maxPageSize: number;
   readonly report: (plan: PlanReport) => void;
 }
@@ -129,8 +127,9 @@ export class Execution {
     queries: readonly Planned['query'][],
     order: Planned['order'],
   ): Promise<readonly Planned[] | Stop> {
-    const { models, budget, memory, clock, indexesOf } = this.#deps;
+    const { models, budget, memory, clock, indexesOf, readableOf } = this.#deps;
     const indexes = await indexesOf(model);
+    const implied = readableOf && (await readableOf(model));
     const finding = mapInSlices(clock, queries, (query) => ({
       query,
       leading: leadingRelations(models, model, query.filter),
@@ -142,14 +141,18 @@ export class Execution {
       led.push(one);
     }
     return mapUntilStop(clock, led, (query): Planned | Stop => {
-      const plan = planQuery(model, query, { indexes, order });
+      const options = { indexes, order };
+      const own = { query, plan: planQuery(model, query, options), isRepeated: led.length > 1 };
+      const ruled = implied && planWithRules(model, own, implied, options);
+      if (ruled) implied.countUse();
+      const { plan } = ruled ?? own;
       if (plan.scans.length > 1) {
         // An empty range takes work too.
         budget.spend(plan.scans.length - 1);
         if (budget.left <= 0) return outOfRecords;
         if (!memory.resize(scanBytes * plan.scans.length)) return outOfMemory;
       }
-      return { query, plan, order };
+      return { query, plan, order, implied, ...ruled };
     });
   }
 
@@ -395,7 +398,7 @@ export class Execution {
   }
 
   /** The queries that run together differ only in their parent, so they share a report. */
-  #reportOf(model: Model, { query, plan, order }: Planned): PlanReport {
+  #reportOf(model: Model, { query, plan, order, implied }: Planned): PlanReport {
     const names = plan.scans.flatMap(({ source }) => (source.kind === 'index' ? source.index : []));
     const index = [...new Set(names)].join(', ') || undefined;
     const isCovered =
@@ -404,7 +407,9 @@ export class Execution {
     const id = `${model.name} ${index} ${isFullScan}`;
     const known = this.#reports.get(id);
     if (known) return known;
-    const advice = isCovered ? undefined : adviseIndex(model, query, order);
+    const advice = implied
+      ? adviseOwnerIndex(model, { query, plan, order }, implied)
+      : !isCovered && adviseIndex(model, query, order);
     const report = {
       model: model.name,
       index,

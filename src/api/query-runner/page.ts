@@ -38,6 +38,7 @@ export class PageTask implements Task {
   readonly query: Planned['query'];
   readonly plan: Plan;
   readonly order: Planned['order'];
+  readonly implied: Planned['implied'];
   readonly firstSize: number | undefined;
   readonly #request: PageRequest;
   readonly #maxSorted: number;
@@ -46,10 +47,15 @@ export class PageTask implements Task {
   #heldBytes = 0;
 
   /** The task gives up once it has read `maxSorted` records. */
-  constructor({ query, plan, order }: Planned, request: PageRequest, maxSorted = Infinity) {
+  constructor(
+    { query, plan, order, implied }: Planned,
+    request: PageRequest,
+    maxSorted = Infinity,
+  ) {
     this.query = query;
     this.plan = plan;
     this.order = order;
+    this.implied = implied;
     this.firstSize = firstSizeOf(plan, request.size);
     if (maxSorted < (this.firstSize ?? maxPageSize)) this.firstSize = maxSorted;
     this.#request = request;

@@ -17,6 +17,7 @@ import { ScanBudget } from './budget.ts';
 import { QueryCursors } from './cursors.ts';
 import { Execution, type Planned, type PlanReport } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
+import { readableOf } from './readable.ts';
 import { QueryReads, type QueryFlags } from './reads.ts';
 import { toRow } from './rows.ts';
 import { isStop, outOfRecords, type Exhausted, type IndexUnavailable, type Stop } from './stops.ts';
@@ -106,6 +107,7 @@ async function attempt<Result>(
       budget,
       memory,
       indexesOf: async (of) => (of === model ? indexes : usable(of, await storedOf(of))),
+      readableOf: caller.role === 'USER' ? (of) => readableOf(store, call, of) : undefined,
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
       report: (plan) => plans.push(plan),
@@ -166,7 +168,10 @@ async function readPages(
   // A sort suits a small selection. For a large one, a wider scan that is already in order does less work.
   const maxSorted = Math.ceil(deps.maxScannedRecords / 10);
   const inOrder = planned.map((one) => orderedAlternative(run, one));
-  let tasks = planned.map((one, at) => new PageTask(one, request, inOrder[at] && maxSorted));
+  let tasks = planned.map(
+    (one, at) =>
+      new PageTask(one, request, inOrder[at] && Math.min(maxSorted, one.maxSorted ?? Infinity)),
+  );
   let stop = await execution.run(model, tasks);
   if (!stop && tasks.some(({ hasGivenUp }) => hasGivenUp)) {
     tasks = tasks.map((task, at) =>
@@ -192,12 +197,12 @@ async function readPages(
 
 function orderedAlternative(
   { model, indexes }: Run,
-  { query, plan }: Planned,
+  { query, plan, implied }: Planned,
 ): Planned | undefined {
   if (plan.ordering === orderings.complete) return undefined;
   const ordered = planQuery(model, query, { indexes, order: 'required' });
   if (ordered.ordering !== orderings.complete) return undefined;
-  return { query, plan: ordered, order: 'preferred' };
+  return { query, plan: ordered, order: 'preferred', implied };
 }
 
 async function toPageRequest(

@@ -61,6 +61,11 @@ export function createMetrics() {
       'kind',
       'result',
     ]),
+    rulePlans: counter(
+      'quorate_rule_plans_total',
+      'Scans of a USER that the READ rules narrowed, by kind: query or subscription',
+      ['kind'],
+    ),
     antiEntropyKeys: counter(
       'quorate_anti_entropy_keys_total',
       'Keys processed by anti-entropy, by outcome',

@@ -5,6 +5,7 @@ import type { Role } from '../../base/config/config.ts';
 import type { Outcome, StoreError } from '../../base/errors.ts';
 import type { Edit } from '../../replication/merging/edit.ts';
 import type { RecordShape } from '../models/model.ts';
+import type { ImpliedFilters } from '../queries/implied-filter.ts';
 import type { FieldError } from '../models/validation/field-errors.ts';
 import type { RuleVerdict } from '../rules/decide.ts';
 import type { Claims } from '../rules/rule.ts';
@@ -509,7 +510,20 @@ export interface Tokens {
 }
 
 /** The interface of each layer: a plain object whose methods do not use `this`, so that a layer can spread another. */
-export interface StoreLayer extends Data, Administration, Tokens {}
+export interface StoreLayer extends Data, Administration, Tokens {
+  /** Set by the layer that applies access rules. Its result is undefined if the caller may be able to read any record. */
+  readonly readableRecords?: (call: Call, keyspace: string) => Promise<ReadableRecords | undefined>;
+}
+
+/** The conditions that a model's current rules put on the records that one USER can read. */
+export interface ReadableRecords extends ImpliedFilters {
+  readonly shape: RecordShape;
+  /** These two convert between a key and the cursor that `range` has for it. `keyAt` throws BAD_USER_INPUT. */
+  readonly cursorAt: (key: string) => string;
+  readonly keyAt: (cursor: string, field: string) => string;
+  /** Counts a plan that the conditions have narrowed. */
+  readonly countUse: () => void;
+}
 
 /** One method for each kind of request, for code that has no `Call`. `store.get` sends a `get` to `store.read`. */
 export type Shorthands = {

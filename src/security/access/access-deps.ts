@@ -22,7 +22,10 @@ export interface AccessDeps {
   readonly openWorkspace: OpenWorkspace | undefined;
   readonly sessions: SessionManager;
   readonly signer: Signer;
-  readonly coordinator: Pick<Deps, 'clock' | 'hybridClock' | 'log' | 'pageBytes' | 'random'>;
+  readonly coordinator: Pick<
+    Deps,
+    'clock' | 'hybridClock' | 'log' | 'metrics' | 'pageBytes' | 'random'
+  >;
   readonly timeouts: TimeoutRules;
   /** Whether a denial lists the rules that were tried. For development only, because it reveals the rules. */
   readonly explainsDenials: boolean;

@@ -36,6 +36,7 @@ export function protectStore(deps: AccessDeps): Store {
     openQueryCursor: (caller, scope, cursor) =>
       storeOf(caller).openQueryCursor(caller, scope, cursor),
     keyspace: (caller, name) => storeOf(caller).keyspace(caller, name),
+    readableRecords: async (call, name) => storeOf(call.caller).readableRecords?.(call, name),
     keyspaces: unlessUser(store.keyspaces),
     async createKeyspace(caller, name, settings) {
       checkLookupAccess(caller, settings.rules);

@@ -17,6 +17,7 @@ import type {
 import type { AccessDeps } from '../access-deps.ts';
 import { LookupMemory } from '../lookups/lookup-memory.ts';
 import { quorumLevelOf } from '../lookups/lookup-reader.ts';
+import { readableRecords } from '../readable-records.ts';
 import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
@@ -30,7 +31,7 @@ import { transactKeys } from './transact-keys.ts';
 import { writeKey, writeKeys } from './write-keys.ts';
 
 /** The methods that a USER may call. None passes a request through without a decision, and all others are refused. */
-export type UserStore = Data & Tokens & Pick<StoreLayer, 'keyspace'>;
+export type UserStore = Data & Tokens & Pick<StoreLayer, 'keyspace' | 'readableRecords'>;
 
 type PageRequest = Request<'range' | 'find' | 'conflicts'>;
 
@@ -50,6 +51,8 @@ export function createUserStore(deps: AccessDeps): UserStore {
         const keyspace = await store.keyspace(caller, name);
         return keyspace && redactKeyspace(keyspace);
       }),
+    readableRecords: (call, name) =>
+      respond(deps, call.caller, () => readableRecords(deps, call, name)),
     joinSessions: (caller, tokens, options) =>
       respond(deps, caller, async (responses) =>
         responses.token(await store.joinSessions(caller, tokens, options)),

@@ -42,6 +42,18 @@ export function runnerOf(
   return runner;
 }
 
+const plainRunners = new WeakMap<object, QueryRunner>();
+
+/** Returns an operation's runner for lists without a filter, which do not count toward the limit of its other queries. */
+export function plainRunnerOf(
+  context: RequestContext,
+  models: ReadonlyMap<string, Model>,
+): QueryRunner {
+  const runner = plainRunners.get(context.outgoing) ?? queryRunnerFor(context, models);
+  plainRunners.set(context.outgoing, runner);
+  return runner;
+}
+
 /** Returns the plans that a query or mutation has run. */
 export function plansOf({ outgoing }: RequestContext): QueryRunner['plans'] {
   return runners.get(outgoing)?.plans ?? [];

@@ -2,9 +2,12 @@ import { hasStalenessField, indexArguments } from '../../../../data/models/index
 import type { Model, ModelIndex } from '../../../../data/models/model.ts';
 import { indexFields, rootFields } from '../../../../data/models/names.ts';
 import { everything, type Filter, type Query } from '../../../../data/queries/query.ts';
+import type { PageArguments } from '../../../../data/service/indexes/index-api.ts';
 import type { Call, RangeResult } from '../../../../data/service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { indexQuery } from '../queries/index-query.ts';
+import { plainRunnerOf } from '../queries/operation-runner.ts';
+import { readOwnRecords } from '../../../query-runner/readable.ts';
 import { decodeAhead, toRecord } from '../../../query-runner/record.ts';
 import type { RootField } from '../root-field.ts';
 import type { Filtered, Lookup } from '../typed-api.ts';
@@ -76,13 +79,18 @@ function listField(model: Model, models: Models): RootField {
     kind: 'range',
     model: keyspace,
     run: connectionResolver({ model, indexed: [] }, models, {
-      readPage: (call, args, { store }) =>
-        store.scan(call, {
-          kind: 'range',
-          keyspace,
-          prefix: prefixOf(args),
-          ...pageArguments(args),
-        }),
+      readPage(call, args, context) {
+        const { store } = context;
+        const [prefix, page] = [prefixOf(args), pageArguments(args)];
+        const readRange = () => store.scan(call, { kind: 'range', keyspace, prefix, ...page });
+        if (call.caller.role !== 'USER' || prefix) return readRange();
+        const all = { model: keyspace, filter: everything, order: [] };
+        const readPage = async (bounds: PageArguments) =>
+          (await plainRunnerOf(context, models).pages([all], bounds, call))[0];
+        return readOwnRecords(model, page, { store, call, readPage }).then(
+          (found) => found ?? readRange(),
+        );
+      },
       queryOf(args) {
         const value = prefixOf(args);
         const filter: Filter = value ? { kind: 'startsWith', path: ['id'], value } : everything;

@@ -1,0 +1,97 @@
+import { expect, test } from '@jest/globals';
+import { admin, user, withModels } from '../support.ts';
+
+const mine = 'value.owner == auth.sub';
+const sdl = ({ when = mine, settings = '', fields = '"owner"' } = {}) => `
+  type Folder @model @allow(to: [READ], when: "true") { id: ID! name: String notes: NoteConnection! @hasMany(index: "byFolder") }
+  type Note @model${settings} @allow(to: [READ], when: "${when}")
+    @index(name: "byOwner", fields: [${fields}]) @index(name: "byMember", fields: ["members"])
+    @index(name: "byFolder", fields: ["folderId", "owner"]) {
+    id: ID! owner: String! @caseInsensitive members: [ID!] rank: Int folderId: ID
+  }`;
+const as = user('ada');
+const idsOf = ({ nodes }) => nodes.map(({ id }) => id).join(' ');
+const sourcesOf = (reads) => [
+  ...new Set(reads.splice(0).map(({ index, method }) => index ?? method)),
+];
+
+async function fill(put) {
+  await put('Folder', 'f', {});
+  for (const [at, owner] of ['ada', 'bob', 'ADA', 'ada', 'bob', 'ada'].entries())
+    await put('Note', `n${at}`, {
+      owner,
+      rank: -at,
+      folderId: 'f',
+      members: at > 3 ? ['ada'] : [],
+    });
+}
+
+test.each([
+  [{}, 'n0 n3 n5', ['byOwner']],
+  [{ fields: '"owner", "rank"', settings: '(conflicts: SIBLINGS)' }, 'n0 n3 n5', ['byOwner']],
+  [{ when: `${mine} || auth.sub in value.members` }, 'n0 n3 n4 n5', ['byOwner', 'byMember']],
+])(
+  'lists, counts and groups read only the indexes that the rules choose: %j',
+  (options, ids, indexes) =>
+    withModels(sdl(options), async ({ put, run, reads }) => {
+      await fill(put);
+      const query = '{ notes { nodes { id } totalCount groups(by: folderId) { count } } }';
+      const { notes } = (await run(query, { as })).data;
+      const count = ids.split(' ').length;
+      expect([idsOf(notes), notes.totalCount, notes.groups]).toEqual([ids, count, [{ count }]]);
+      expect(sourcesOf(reads)).toEqual(indexes);
+    }),
+);
+
+test('a relation filter adds the owner to its index range', () =>
+  withModels(sdl(), async ({ put, run, reads }) => {
+    await fill(put);
+    const query = '{ folders(where: { notes: { some: {} } }) { nodes { id } } }';
+    expect(idsOf((await run(query, { as })).data.folders)).toBe('f');
+    expect(reads.find(({ index }) => index).equal).toEqual(['"f"', '"ada"']);
+  }));
+
+test('a list keeps the pages, cursors and errors of a range, also without its index', () =>
+  withModels(sdl(), async ({ put, run, store }) => {
+    await fill(put);
+    // A prefix makes the list a range.
+    const page = async (args) => {
+      const selection = 'nodes { id } pageInfo { hasNextPage hasPreviousPage endCursor }';
+      const { data, errors } = await run(`{ notes(${args}) { ${selection} } }`, { as });
+      const { endCursor, ...info } = data?.notes?.pageInfo ?? {};
+      return { endCursor, shown: errors?.[0].message ?? [idsOf(data.notes), info] };
+    };
+    const starts = [await page('first: 2'), await page('first: 2, prefix: "n"')];
+    const all = starts.flatMap(({ endCursor }) =>
+      ['first: 1, after', 'last: 1, before', 'first: 5, before', 'last: 5, after'].map(
+        (args) => `${args}: "${endCursor}"`,
+      ),
+    );
+    for (const hasIndex of [true, false]) {
+      for (const args of [...all, 'first: 0', 'first: 3', 'first: 1001', 'after: "x"'])
+        expect((await page(args)).shown).toEqual((await page(`${args}, prefix: "n"`)).shown);
+      if (hasIndex) await store.dropIndex(admin, { keyspace: 'Note', index: 'byOwner' });
+    }
+  }));
+
+test.each([
+  [mine, undefined],
+  [`has(auth.sub) && ${mine}`, 'FORBIDDEN'],
+])('under %s, the error of a visitor is %s', (when, code) =>
+  withModels(sdl({ when }), async ({ put, run }) => {
+    await fill(put);
+    for (const selection of ['totalCount', 'nodes { id }']) {
+      const reply = await run(`{ notes { ${selection} } }`, { as: { ...as, claims: undefined } });
+      expect([reply.code, /n\d|Count":[1-9]/.test(reply.text)]).toEqual([code, false]);
+    }
+  }),
+);
+
+test("the keyspace's rules count, and not those of a schema that is being replaced", () =>
+  withModels(sdl({ when: 'auth.sub in value.members' }), async ({ put, run, compiled }) => {
+    await fill(put);
+    compiled.models.find(({ name }) => name === 'Note').rules = [
+      { keys: '**', allow: ['READ'], when: mine },
+    ];
+    expect(idsOf((await run('{ notes { nodes { id } } }', { as })).data.notes)).toBe('n4 n5');
+  }));
