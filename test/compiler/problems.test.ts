@@ -65,6 +65,17 @@ const cases = {
       'Remove "conflicts"',
     ],
   ],
+  '@searchable': [
+    [task('n: Int »@searchable'), 'cannot be used on the type Int'],
+    [task('n: [String!] »@searchable'), 'the filter "has"'],
+    [`${task('n: Place')} type Place { city: String »@searchable }`, 'only in a model'],
+    ['type Task @model { id: ID! »@searchable n: ID }', 'on id. Remove it, and add a field'],
+    [board('') + task('b: ID board: Board @belongsTo(field: "b") »@searchable'), 'not stored'],
+    [
+      task([...'abcdefghijklmnop', '»q'].map((name) => `${name}: String @searchable`).join(' ')),
+      'Each @searchable field has an index too',
+    ],
+  ],
   '@caseInsensitive': [
     ...['ID', 'Int', 'DateTime', 'JSON', '[ID!]', '[[String]]'].map((type) => [
       task(`n: ${type} »@caseInsensitive`),

@@ -371,6 +371,27 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     proof: [[put('key: "a", value: { tags: ["a", "b"] }', 'Note'), 'BAD_USER_INPUT']],
     isInBackup: true,
   },
+  {
+    name: '@searchable',
+    level: 12,
+    enable: 'pushSchema(sdl: "type Note @model { id: ID! text: String @searchable }") { applied }',
+    proof: [
+      [put('key: "a", value: { text: "Fix the build" }', 'Note'), stored],
+      ['{ notes(where: { text: { matches: "bui" } }) { totalCount } }', { totalCount: 1 }],
+    ],
+    isInBackup: true,
+  },
+  {
+    name: '@caseInsensitive(ignoreAccents:)',
+    level: 12,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! text: String! @unique @caseInsensitive(ignoreAccents: true) }") { applied }',
+    proof: [
+      [put('key: "a", value: { text: "Émile" }', 'Note'), stored],
+      [put('key: "b", value: { text: "emile" }', 'Note'), 'UNIQUE_VIOLATION'],
+    ],
+    isInBackup: true,
+  },
   { name: 'onDelete on a field that can change', level: 12, ...cascade('replyTo: ID') },
   {
     name: 'partitionBy',

@@ -680,9 +680,9 @@ export type IndexesQueryVariables = Exact<{
 }>;
 
 
-export type IndexesQuery = { readonly keyspace: { readonly indexes: ReadonlyArray<{ readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly decimalFields: ReadonlyArray<string>, readonly state: IndexState }> } | null };
+export type IndexesQuery = { readonly keyspace: { readonly indexes: ReadonlyArray<{ readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly accentInsensitiveFields: ReadonlyArray<string>, readonly wordFields: ReadonlyArray<string>, readonly decimalFields: ReadonlyArray<string>, readonly state: IndexState }> } | null };
 
-export type IndexDefinitionFragment = { readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly decimalFields: ReadonlyArray<string>, readonly state: IndexState };
+export type IndexDefinitionFragment = { readonly name: string, readonly fields: ReadonlyArray<string>, readonly unique: boolean, readonly caseInsensitiveFields: ReadonlyArray<string>, readonly accentInsensitiveFields: ReadonlyArray<string>, readonly wordFields: ReadonlyArray<string>, readonly decimalFields: ReadonlyArray<string>, readonly state: IndexState };
 
 export type IndexFailuresQueryVariables = Exact<{
   keyspace: string;
@@ -1279,6 +1279,8 @@ export const IndexDefinitionFragmentDoc = new TypedDocumentString(`
   fields
   unique
   caseInsensitiveFields
+  accentInsensitiveFields
+  wordFields
   decimalFields
   state
 }
@@ -1949,6 +1951,8 @@ export const IndexesDocument = new TypedDocumentString(`
   fields
   unique
   caseInsensitiveFields
+  accentInsensitiveFields
+  wordFields
   decimalFields
   state
 }`) as unknown as TypedDocumentString<IndexesQuery, IndexesQueryVariables>;

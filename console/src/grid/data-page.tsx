@@ -51,10 +51,11 @@ function KeyspaceData({ keyspace, caller, route }: PageProps & { readonly keyspa
       </p>
     );
   }
+  const usable = indexes.data.filter(({ wordFields }) => wordFields.length === 0);
   return (
     <KeyspaceGrid
       caller={caller}
-      source={{ keyspace, model, indexes: indexes.data, isUser: caller.role === 'USER' }}
+      source={{ keyspace, model, indexes: usable, isUser: caller.role === 'USER' }}
       query={fromSearch(route.search)}
       onIndexCreated={indexes.refetch}
     />

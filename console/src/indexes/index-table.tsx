@@ -56,13 +56,16 @@ function Name({ index: { name, unique } }: { readonly index: Index }) {
 }
 
 function Fields({ index }: { readonly index: Index }) {
-  const { fields, caseInsensitiveFields, decimalFields } = index;
+  const { fields, caseInsensitiveFields, accentInsensitiveFields, wordFields, decimalFields } =
+    index;
   return (
     <ol class="mono">
       {fields.map((path) => (
         <li key={path}>
           <UserText>{fieldLabel(path)}</UserText>
           {caseInsensitiveFields.includes(path) && <span class="muted"> (ignores case)</span>}
+          {accentInsensitiveFields.includes(path) && <span class="muted"> (ignores accents)</span>}
+          {wordFields.includes(path) && <span class="muted"> (words)</span>}
           {decimalFields.includes(path) && <span class="muted"> (decimal)</span>}
         </li>
       ))}

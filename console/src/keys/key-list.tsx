@@ -18,7 +18,7 @@ interface KeyListProps {
 
 export function KeyList({ keyspaces, keyspace, prefix, query, selected }: KeyListProps) {
   const { data, error, refetch } = useIndexes(keyspace.name, { poll: query !== undefined });
-  const indexes = data ?? [];
+  const indexes = (data ?? []).filter(({ wordFields }) => wordFields.length === 0);
   // Changing the list keeps the selected key open.
   const path = ['keys', keyspace.name, ...(selected === undefined ? [] : [selected])];
   return (

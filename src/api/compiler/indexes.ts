@@ -58,7 +58,15 @@ export function readIndexes(
     if (node && object.stored.has(name))
       add({ name: uniqueIndexName(name), node }, [{ name, node }], true);
   }
+  checkWordIndexes(object, indexLimits.perKeyspace - indexes.size, problems);
   return [...indexes.values()];
+}
+
+function checkWordIndexes(object: ObjectDeclaration, left: number, problems: Problems): void {
+  const excess = [...object.stored.values()].filter(({ field }) => field.isSearchable)[left];
+  if (!excess) return;
+  const message = `${object.name} has too many indexes (limit ${indexLimits.perKeyspace}).`;
+  problems.add(excess.node.name, message, 'Remove one. Each @searchable field has an index too.');
 }
 
 function listedFields({ args }: Directive, problems: Problems): readonly Reference[] {

@@ -418,6 +418,7 @@ export type IdentityProviderInput = {
 
 export type Index = {
   readonly __typename?: 'Index';
+  readonly accentInsensitiveFields: ReadonlyArray<Scalars['String']['output']>;
   readonly caseInsensitiveFields: ReadonlyArray<Scalars['String']['output']>;
   readonly decimalFields: ReadonlyArray<Scalars['String']['output']>;
   readonly defaults: Scalars['JSON']['output'];
@@ -428,6 +429,7 @@ export type Index = {
   readonly skipped: ReadonlyArray<SkippedCount>;
   readonly state: IndexState;
   readonly unique: Scalars['Boolean']['output'];
+  readonly wordFields: ReadonlyArray<Scalars['String']['output']>;
 };
 
 export type IndexDifference = {
@@ -2345,6 +2347,7 @@ export type IdentityProviderResolvers<ContextType = RequestContext, ParentType e
 };
 
 export type IndexResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['Index'] = ResolversParentTypes['Index']> = {
+  accentInsensitiveFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   caseInsensitiveFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   decimalFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   defaults?: Resolver<ResolversTypes['JSON'], ParentType, ContextType>;
@@ -2355,6 +2358,7 @@ export type IndexResolvers<ContextType = RequestContext, ParentType extends Reso
   skipped?: Resolver<ReadonlyArray<ResolversTypes['SkippedCount']>, ParentType, ContextType>;
   state?: Resolver<ResolversTypes['IndexState'], ParentType, ContextType>;
   unique?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  wordFields?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
 };
 
 export type IndexDifferenceResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['IndexDifference'] = ResolversParentTypes['IndexDifference']> = {

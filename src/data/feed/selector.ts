@@ -167,6 +167,7 @@ function describe({ index, from, to }: Selection): string {
     from.slice(length),
     to.slice(length),
     ...caseInsensitiveFields,
+    ...(index.accentInsensitiveFields ?? []),
     ...((decimalFields ?? defaults) ? [{ decimalFields, defaults }] : []),
   ]);
 }

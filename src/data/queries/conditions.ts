@@ -7,7 +7,7 @@ import { collationOf, comparable, compareValues } from './collation.ts';
 import type { Collation, FieldFilter, Filter, Scalar } from './query.ts';
 
 /** The part of a field that decides which conditions its index can serve. */
-export type Column = Pick<Field, 'name' | 'type' | 'isCaseInsensitive'>;
+export type Column = Pick<Field, 'name' | 'type' | 'isCaseInsensitive' | 'ignoresAccents'>;
 
 export const idColumn: Column = { name: 'id', type: { kind: 'scalar', name: 'ID' } };
 
@@ -19,10 +19,17 @@ export function conjunctsOf(filter: Filter): readonly Filter[] {
 }
 
 /** Reports whether a condition or an order compares the column as its index does. */
-export function isOn(column: Column, on: Pick<FieldFilter, 'path' | 'ignoreCase'>): boolean {
-  const { path, ignoreCase = false } = on;
+export function isOn(
+  column: Column,
+  on: Pick<FieldFilter, 'path' | 'ignoreCase' | 'ignoreAccents'>,
+): boolean {
+  const { path, ignoreCase = false, ignoreAccents = false } = on;
   const isSameField = path.length === 1 && path[0] === column.name;
-  return isSameField && ignoreCase === (column.isCaseInsensitive ?? false);
+  return (
+    isSameField &&
+    ignoreCase === (column.isCaseInsensitive ?? false) &&
+    ignoreAccents === (column.ignoresAccents ?? false)
+  );
 }
 
 export interface Choice {

@@ -35,7 +35,8 @@ export function idsIn(row: Row, { name }: Column): readonly string[] {
 
 /** Returns the filter for records whose column has one of the IDs. */
 export function withIds(column: Column, ids: readonly string[]): Filter {
-  const on = { path: [column.name], ignoreCase: column.isCaseInsensitive ?? false };
+  const { name, isCaseInsensitive: ignoreCase = false, ignoresAccents: ignoreAccents } = column;
+  const on = { path: [name], ignoreCase, ...(ignoreAccents && { ignoreAccents }) };
   if (column.type.kind !== 'list') return { kind: 'in', ...on, values: ids };
   return { kind: 'or', filters: ids.map((value) => ({ kind: 'has', ...on, value })) };
 }

@@ -5,6 +5,10 @@ import { formatPath, namesIn } from '../../base/json/pointer.ts';
 export interface FieldOptions {
   /** The `fields` whose strings are indexed by their `foldCase`. */
   readonly caseInsensitiveFields?: readonly string[] | undefined;
+  /** Those of the `caseInsensitiveFields` that are indexed by their `foldAccents` instead. */
+  readonly accentInsensitiveFields?: readonly string[] | undefined;
+  /** Set for a *word index*, which has one field, and lists its text under each of its `wordsOf`. */
+  readonly wordFields?: readonly string[] | undefined;
   /** The `fields` in which a numeric string, such as "1.50", is indexed as a number. */
   readonly decimalFields?: readonly string[] | undefined;
   readonly defaults?: readonly FieldDefault[] | undefined;
@@ -34,26 +38,36 @@ export type IndexInput = Omit<IndexDefinition, 'id'>;
 
 /** Returns only the members that define an index, without those that are false or empty. */
 export function toIndexInput(index: IndexInput): IndexInput {
-  const { name, fields, unique } = index;
+  const { name, fields, unique, accentInsensitiveFields = [], wordFields = [] } = index;
   const { caseInsensitiveFields = [], decimalFields = [], defaults = [] } = index;
   return {
     name,
     fields,
     ...(unique && { unique }),
     ...(caseInsensitiveFields.length > 0 && { caseInsensitiveFields }),
+    ...(accentInsensitiveFields.length > 0 && { accentInsensitiveFields }),
+    ...(wordFields.length > 0 && { wordFields }),
     ...(decimalFields.length > 0 && { decimalFields }),
     ...(defaults.length > 0 && { defaults }),
   };
 }
 
-/** How a field compares strings: by their bytes, by their `foldCase`, or by their numeric value. */
-export type Collation = 'exact' | 'caseInsensitive' | 'decimal';
+/** How a field compares strings: by their bytes, by their `foldCase` or `foldAccents`, as numbers, or by word. */
+export type Collation = 'exact' | 'caseInsensitive' | 'accentInsensitive' | 'decimal' | 'words';
 
 /** Returns the collation of the field at this position of the index. */
 export function collationAt(index: IndexInput, position: number): Collation {
   const isField = (path: string): boolean => path === index.fields[position];
   if (index.decimalFields?.some(isField)) return 'decimal';
+  if (index.wordFields?.some(isField)) return 'words';
+  if (index.accentInsensitiveFields?.some(isField)) return 'accentInsensitive';
   return index.caseInsensitiveFields?.some(isField) ? 'caseInsensitive' : 'exact';
+}
+
+/** Returns the words that a message adds to an index that folds its strings, or else an empty string. */
+export function foldingNote(index: FieldOptions): string {
+  if (index.accentInsensitiveFields) return ', ignoring case and accents';
+  return index.caseInsensitiveFields ? ', ignoring case' : '';
 }
 
 export function defaultAt(index: IndexInput, position: number): FieldDefault | undefined {
@@ -82,6 +96,8 @@ export const indexLimits = {
   /** A list with more distinct elements, or with more characters in its terms, gets one overflow entry instead. */
   listEntries: 1_000,
   listChars: 131_072,
+  /** The distinct words of a searchable field. A write is refused beyond them, but the index lists any number. */
+  words: 10_000,
   /** The keys with an overflow entry that a query reads from one replica, and the size of their cells. */
   overflowKeys: 5_000,
   overflowBytes: 16_777_216,
@@ -95,9 +111,14 @@ export const wildcard = '*';
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 
+/** No other index can have a colon in its name. */
+export function wordIndexName(member: string): string {
+  return `${member}:words`;
+}
+
 /** Throws BAD_USER_INPUT if the name or a field is invalid. */
-export function checkIndex({ name, fields }: IndexInput): void {
-  if (!namePattern.test(name)) {
+export function checkIndex({ name, fields, wordFields }: IndexInput): void {
+  if (wordFields ? name !== wordIndexName(fields.join().slice(1)) : !namePattern.test(name)) {
     const value = name.slice(0, 64);
     const message = `Invalid index name ${JSON.stringify(value)}. Use 1 to 63 letters, digits, ".", "_" or "-", starting with a letter or digit.`;
     throw badInput(message, 'name', { value });

@@ -9,7 +9,6 @@ import {
   parseValue,
   type SkipReason,
 } from './encoding.ts';
-import { foldCase } from './fold-case.ts';
 import {
   collate,
   cutTerm,
@@ -30,6 +29,11 @@ export interface Conditions {
   /** An exclusive bound on the next field. */
   readonly to?: string | undefined;
   readonly prefix?: string | undefined;
+  /**
+   * Required for a word index. No request can set it: the cursor of a short page would show a USER the words of hidden
+   * records, and a client could not place the entries.
+   */
+  readonly allowsWords?: true | undefined;
 }
 
 /** The terms that a query selects. The half-open bounds apply to both terms and positions, under `compareKeys`. */
@@ -57,7 +61,7 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
         'prefix',
       );
     encodeArgument(JSON.stringify(prefix), 'prefix', 'exact');
-    const start = base + encodePrefix(collation === 'exact' ? prefix : foldCase(prefix));
+    const start = base + encodePrefix(String(collate(collation, prefix)));
     return between(index, { from: start, to: prefixBounds(start).to ?? base + afterAllValues });
   }
   const lower = from === undefined ? '' : encodeArgument(from, 'from', collation);
@@ -125,8 +129,12 @@ function candidateTerms(
   return [...strict, ...skipped, ...(lowest === undefined ? [] : [head + lowest + tail])];
 }
 
-function checkShape({ name, fields }: IndexDefinition, conditions: Conditions): void {
-  const { equal = [], from, to, prefix } = conditions;
+function checkShape({ name, fields, wordFields }: IndexDefinition, conditions: Conditions): void {
+  const { equal = [], from, to, prefix, allowsWords } = conditions;
+  if (wordFields && !allowsWords) {
+    const message = `Index "${name}" holds the words of a @searchable field, and cannot be queried directly. Use "matches" in the model's "where".`;
+    throw badInput(message, 'index', { value: name });
+  }
   const listed = fields.map((field) => JSON.stringify(field)).join(', ');
   if (equal.length > fields.length) {
     const message = `Argument "equal" has ${equal.length} values, but index "${name}" has only ${fields.length} (${listed}).`;

@@ -17,7 +17,8 @@ import {
   type Skipped,
   type SkipReason,
 } from './encoding.ts';
-import { foldCase } from './fold-case.ts';
+import { foldAccents, foldCase } from './fold-case.ts';
+import { indexedPartOf, wordsOf } from './words.ts';
 
 /** Starts the terms that hold an index's values. */
 export function valuePrefix({ id }: IndexDefinition): string {
@@ -60,7 +61,7 @@ export function keyAt(position: string): string {
 export type TermsOf = (index: IndexDefinition, value: unknown) => readonly string[];
 
 /**
- * Returns the terms that a replica stores: one, or one per element of a list field. A list that would take too many
+ * Returns the terms that a replica stores: one, or one per word or list element. A list that would take too many
  * yields one overflow term, and an object or a misplaced list yields a `skippedTerm`.
  */
 export const termsOf: TermsOf = (index, value) => expandedTerms(index, value, indexLimits);
@@ -231,6 +232,10 @@ function encodeField(
 ): readonly (string | Skipped)[] {
   const { inElement, collation } = path;
   const value = valueAt(root, path);
+  if (collation === 'words')
+    return typeof value === 'string'
+      ? wordsOf(value).map((word) => encode(indexedPartOf(word)))
+      : [];
   if (!inElement || value === null || value === undefined)
     return [encode(collate(collation, value))];
   if (!Array.isArray(value)) return [{ reason: 'NOT_A_LIST' }];
@@ -239,10 +244,11 @@ function encodeField(
   return value.map((element) => encode(collate(collation, memberAt(element, inElement))));
 }
 
-/** Returns the form in which a field indexes a value or an argument. */
+/** Returns the form in which a field indexes a value or an argument. The words of a search are folded already. */
 export function collate(collation: Collation, value: unknown): unknown {
-  if (collation === 'exact' || typeof value !== 'string') return value;
+  if (collation === 'exact' || collation === 'words' || typeof value !== 'string') return value;
   if (collation === 'caseInsensitive') return foldCase(value);
+  if (collation === 'accentInsensitive') return foldAccents(value);
   return numberPattern.test(value) ? new ExactNumber(value) : value;
 }
 

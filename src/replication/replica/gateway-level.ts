@@ -39,8 +39,8 @@ export const featureLevels = {
   /** Everything in `usesModelEvolution`, such as decimals and defaults in indexes. An older gateway would compute other terms. */
   modelEvolution: 11,
   /**
-   * Everything in `usesModelSafeguards`, such as `partitionBy` and limits on a list's length. An older gateway would
-   * ignore them.
+   * Everything in `usesModelSafeguards`, such as `partitionBy`, `@searchable` and limits on a list's length. An older
+   * gateway would ignore them.
    */
   modelSafeguards: 12,
   /** Keyspaces with a home, and changes of partitioner. An older gateway would misplace keys. */

@@ -50,3 +50,30 @@ test.each([
   const duplicate = target.put('Fee', 'other', { amount: '9.5', unit: 'EUR' });
   expect((await failure(duplicate)).code).toBe('UNIQUE_VIOLATION');
 });
+
+test.each([
+  ['a model', true],
+  ['the keyspace of a removed model', false],
+])('the indexes of %s keep their folding after a restore', async (_, isKept) => {
+  const sdl = `${note} type Tag @model { id: ID! name: String! @unique @searchable @caseInsensitive(ignoreAccents: true) }`;
+  const [from, to] = [openSite(), openSite()];
+  sites.push(from, to);
+  const [source, target] = [from, to].map(({ assembled }) => connect(assembled, 'shop'));
+  await source.push(sdl);
+  await source.put('Tag', 'a', { name: 'Café noir' });
+  if (!isKept) await source.push(note, { force: true });
+  await writeBackup(file, { deployment: from, selection: {} }, recorder().ctx);
+  expect(String(gunzipSync(readFileSync(file)))).toContain('{"backup":{"format":12,');
+
+  expect((await restore(file, to)).code).toBe(0);
+  expect(await target.push(isKept ? sdl : note)).toMatchObject({ applied: false });
+  const { indexes } = await target.run(
+    '{ keyspace(name: "Tag") { indexes { accentInsensitiveFields wordFields state } } }',
+  );
+  expect(indexes).toMatchObject([
+    { accentInsensitiveFields: ['/name'] },
+    ...(isKept ? [{ wordFields: ['/name'], state: 'READY' }] : []),
+  ]);
+  const duplicate = target.put('Tag', 'b', { name: 'cafe NOIR' });
+  expect((await failure(duplicate)).code).toBe('UNIQUE_VIOLATION');
+});

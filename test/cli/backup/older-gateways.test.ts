@@ -35,6 +35,8 @@ test.each([
   [modelWith({ fields: [{ ...field, type: { kind: 'scalar', name: 'Decimal' } }] }), 11],
   [modelWith({ fields: [{ ...field, check: { maxItems: 1 } }] }), 12],
   [modelWith({ objects: { Inner: [{ ...field, check: { minItems: 1 } }] } }), 12],
+  [modelWith({ fields: [{ ...field, isSearchable: true }] }), 12],
+  [modelWith({ objects: { Inner: [{ ...field, ignoresAccents: true }] } }), 12],
   [modelWith({ partitionBy: 'a' }), 12],
 ])('a backup with %j has format and gateway level %i', async (settings, level) => {
   const [source, target] = [openSite(), openSite()];

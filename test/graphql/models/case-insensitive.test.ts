@@ -131,6 +131,26 @@ describe('a unique field', () => {
       expect(await outcomeOf(there.put('Handle', 'c', { name: 'ada' }))).toBe('OK');
     }));
 
+  test('can ignore accents too, once its records differ by more than those', () =>
+    withGateways(async ({ here, there }) => {
+      const sdl = handle('@caseInsensitive(ignoreAccents: true)');
+      await here.push(handle());
+      for (const [key, name] of Object.entries({ a: 'Émile', b: 'emile', c: 'Zoe' }))
+        await here.put('Handle', key, { name });
+      expect((await failure(here.push(sdl))).details.problems).toMatchObject([
+        { ids: ['a', 'b'], message: expect.stringContaining('With ignoreAccents') },
+      ]);
+      await here.put('Handle', 'b', { name: 'Eva' });
+      await here.push(sdl);
+      const { message } = await failure(there.put('Handle', 'd', { name: 'ZOË' }));
+      expect(message).toContain('ignoring case and accents');
+      expect(
+        await here.run(
+          '{ find(keyspace: "Handle", index: "byName", prefix: "È") { nodes { key } } }',
+        ),
+      ).toEqual({ nodes: [{ key: 'a' }, { key: 'b' }] });
+    }));
+
   test('stays unique by its spelling during the build, and after a write has made the build fail', () =>
     withGateways(async ({ world, here, there }) => {
       await here.push(handle(''));

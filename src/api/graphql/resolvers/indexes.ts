@@ -13,6 +13,8 @@ export const indexResolvers: Pick<Resolvers, 'Index'> = {
   Index: {
     unique: ({ unique }) => unique === true,
     caseInsensitiveFields: ({ caseInsensitiveFields = [] }) => caseInsensitiveFields,
+    accentInsensitiveFields: ({ accentInsensitiveFields = [] }) => accentInsensitiveFields,
+    wordFields: ({ wordFields = [] }) => wordFields,
     decimalFields: ({ decimalFields = [] }) => decimalFields,
     defaults: ({ defaults = [] }) => {
       const items = defaults.map(

@@ -3,7 +3,7 @@ import type { IndexViolation } from '../../../data/metadata/indexes/index-record
 import { printable } from '../output/printable.ts';
 import { formatCount } from '../output/progress.ts';
 import { alignRight, formatTable } from '../output/table.ts';
-import type { IndexDetails } from './index-client.ts';
+import type { IndexData, IndexDetails } from './index-client.ts';
 
 export const skipReasons: Readonly<Record<SkipReason, string>> = {
   OBJECT: 'A field holds an object. Index its members instead.',
@@ -22,12 +22,12 @@ export function formatFields(fields: readonly string[]): string {
 }
 
 /** Formats an index's fields for reading, with the options that a model gave them. */
-export function describeFields(
-  index: Pick<IndexDetails, 'fields' | 'caseInsensitiveFields' | 'decimalFields' | 'defaults'>,
-): string {
+export function describeFields(index: Omit<IndexData, 'name' | 'state'>): string {
   const describe = (path: string): string => {
     const notes = [
       index.caseInsensitiveFields?.includes(path) && 'ignores case',
+      index.accentInsensitiveFields?.includes(path) && 'ignores accents',
+      index.wordFields?.includes(path) && 'words',
       index.decimalFields?.includes(path) && 'decimal',
       index.defaults?.some(({ field }) => field === path) && 'has a default',
     ].filter(Boolean);

@@ -13,7 +13,9 @@ export interface IndexData {
   readonly unique?: boolean | undefined;
   /** Undefined if the gateway predates `@caseInsensitive`. */
   readonly caseInsensitiveFields?: readonly string[] | undefined;
-  /** Both are undefined if the gateway predates them. */
+  /** These four are undefined if the gateway predates them. */
+  readonly accentInsensitiveFields?: readonly string[] | undefined;
+  readonly wordFields?: readonly string[] | undefined;
   readonly decimalFields?: readonly string[] | undefined;
   readonly defaults?: readonly { readonly field: string }[] | undefined;
   readonly state: 'BUILDING' | 'READY' | 'FAILED';
@@ -26,7 +28,14 @@ export interface IndexDetails extends IndexData {
   readonly skipped: readonly { readonly reason: SkipReason; readonly keys: number }[];
 }
 
-const newFields = ['unique', 'caseInsensitiveFields', 'decimalFields', 'defaults'];
+const newFields = [
+  'unique',
+  'caseInsensitiveFields',
+  'accentInsensitiveFields',
+  'wordFields',
+  'decimalFields',
+  'defaults',
+];
 
 export const summaryFields = `name fields state ${newFields.map((name) => newField(name)).join(' ')}`;
 export const detailFields = `${summaryFields} progress skipped { reason keys }`;

@@ -17,8 +17,9 @@ export function findIndexProblems(indexes: readonly IndexConfig[]): readonly Pro
   });
 }
 
-function findProblem({ name, fields }: IndexConfig): Problem | undefined {
-  const error = errorOf({ name, fields });
+function findProblem(index: IndexConfig): Problem | undefined {
+  const { name, fields } = index;
+  const error = errorOf(index);
   if (!error) return undefined;
   const { message, details } = error;
   if (details['field'] === 'name') return { path: ['name'], message };

@@ -171,6 +171,8 @@ function formatRemedy(keyspace: string, index: IndexData): string {
     decimalFields = [],
     defaults = [],
   } = index;
+  if (index.wordFields?.length)
+    return 'To rebuild the index, push the schema without its @searchable, and then with it again.\n\n';
   // "index create" would make an index that compares the stored spelling.
   if (caseInsensitiveFields.length > 0)
     return 'To rebuild the index, push the schema without its @caseInsensitive, and then with it again. Queries that use it fail until it is ready.\n\n';

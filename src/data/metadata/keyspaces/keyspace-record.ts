@@ -85,6 +85,8 @@ function isJson(text: string): boolean {
 /** The `FieldOptions` of an index. Only a model can set them. */
 export const fieldOptionsSchema = z.object({
   caseInsensitiveFields: z.array(z.string()).readonly().optional(),
+  accentInsensitiveFields: z.array(z.string()).readonly().optional(),
+  wordFields: z.array(z.string()).readonly().optional(),
   decimalFields: z.array(z.string()).readonly().optional(),
   defaults: z.array(defaultSchema).readonly().optional(),
 });

@@ -1,7 +1,7 @@
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { IndexInput } from '../../../replication/indexing/definition.ts';
 import { exactScalarsIn } from '../../models/exact-scalars.ts';
-import type { CompiledSchema, RecordShape } from '../../models/model.ts';
+import type { CompiledSchema, Field, RecordShape } from '../../models/model.ts';
 import { isProtected, limitsItems } from '../../models/protected-fields.ts';
 import { hasChecks } from '../../models/validation/field-checker.ts';
 import type { Feature } from '../../../replication/replica/gateway-level.ts';
@@ -54,9 +54,15 @@ export function usesModelEvolution({ model, indexes = [], compiled }: Definition
 
 /** Returns true if a release below gateway level 12 and backup format 12 would not enforce the definitions. */
 export function usesModelSafeguards(definitions: Definitions): boolean {
-  return shapesIn(definitions).some(
-    ({ fields, objects, partitionBy }) =>
-      partitionBy !== undefined || [fields, ...Object.values(objects)].flat().some(limitsItems),
+  const { indexes = [] } = definitions;
+  const isNewer = (field: Field) =>
+    field.isSearchable ?? field.ignoresAccents ?? limitsItems(field);
+  return (
+    indexes.some((index) => index.wordFields ?? index.accentInsensitiveFields) ||
+    shapesIn(definitions).some(
+      ({ fields, objects, partitionBy }) =>
+        partitionBy !== undefined || [fields, ...Object.values(objects)].flat().some(isNewer),
+    )
   );
 }
 

@@ -4,15 +4,18 @@ import type { Bounds, Field, FieldCheck, FieldType, RecordShape } from '../model
 import { checkBounds, type FieldError } from './field-errors.ts';
 import { isMembers, memberOf, memberPath } from './misfit.ts';
 import { compilePattern, patternLimits } from './pattern.ts';
+import { checkWords } from './word-limits.ts';
 
 /** Beyond this many errors, only the first of each further field is listed. A list can have any number. */
 const maxErrors = 100;
 
 export const hasChecks = memoize(({ fields, objects }: RecordShape): boolean =>
-  [fields, ...Object.values(objects)].flat().some(({ check, bounds }) => check ?? bounds),
+  [fields, ...Object.values(objects)]
+    .flat()
+    .some((one) => one.check ?? one.bounds ?? one.isSearchable),
 );
 
-/** Returns the values of a whole record that fail a `@check` or a counter's bound. */
+/** Returns the values of a whole record that fail a `@check`, a counter's bound or a limit on words. */
 export function findFieldErrors(shape: RecordShape, record: unknown): readonly FieldError[] {
   if (!hasChecks(shape)) return [];
   const checker = new FieldChecker(shape.objects);
@@ -56,8 +59,10 @@ export class FieldChecker {
 
   #checkLeaf(field: Field, path: string, value: unknown): void {
     const check: FieldCheck | undefined = field.check ?? field.bounds;
-    if (check && this.#isListed(field))
-      this.#report(field, path, this.#findProblem(field, check, value));
+    if (!this.#isListed(field)) return;
+    const problem = check && this.#findProblem(field, check, value);
+    const isSearched = field.isSearchable && typeof value === 'string';
+    this.#report(field, path, problem ?? (isSearched ? checkWords(value) : undefined));
   }
 
   #isListed(field: Field): boolean {

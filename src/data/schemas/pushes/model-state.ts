@@ -123,7 +123,10 @@ function partitioningOf(
   return givesHomes && partitioner === 'RANGE' ? { partitioner, hasHome: true } : {};
 }
 
-/** The keyspace of a removed model keeps its data and indexes. It loses its rules, which closes it to users. */
+/**
+ * The keyspace of a removed model keeps its data and indexes. It loses its rules, which closes it to users, and its word
+ * indexes, which only a model can query and limit.
+ */
 function releaseTarget(existing: Keyspace): KeyspaceTarget {
   const {
     model: _model,
@@ -134,8 +137,9 @@ function releaseTarget(existing: Keyspace): KeyspaceTarget {
     ...others
   } = toSettings(existing);
   const settings = applyChanges(others, { rules: [] });
-  const { name } = existing;
-  return { name, model: undefined, existing, settings, droppedIndexes: [], addedIndexes: [] };
+  const { name, indexes = [] } = existing;
+  const droppedIndexes = indexes.filter(({ wordFields }) => wordFields);
+  return { name, model: undefined, existing, settings, droppedIndexes, addedIndexes: [] };
 }
 
 export function hasChanges(target: KeyspaceTarget): boolean {

@@ -85,7 +85,7 @@ function boundsAround(
   { index }: Selection,
   { values, key }: IndexPlace,
 ): Pick<Selection, 'from' | 'to'> {
-  const all = select(index, { equal: values });
+  const all = select(index, { equal: values, allowsWords: true });
   if (key === undefined || all.exact) return all;
   const position = positionOf(all.from, key);
   return { from: keyAfter(position), to: position };

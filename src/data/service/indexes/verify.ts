@@ -204,7 +204,10 @@ async function checkKeys(replica: GuardedReplica, request: PageRequest): Promise
 async function checkEntries(replica: GuardedReplica, request: PageRequest): Promise<CheckedPage> {
   const { keyspace, index, cursor, limit, termsOf, deadlineMs } = request;
   const { tenant, storageName } = keyspace;
-  const range = phases[cursor.phase] === 'skipped' ? selectSkipped(index) : select(index, {});
+  const range =
+    phases[cursor.phase] === 'skipped'
+      ? selectSkipped(index)
+      : select(index, { allowsWords: true });
   const bounds = { from: cursor.after === '' ? range.from : keyAfter(cursor.after), to: range.to };
   const { cells, exhausted } = await replica.scan(
     { tenant, storageName, index: index.id, ...bounds, reverse: false, limit, bytes: pageBytes },

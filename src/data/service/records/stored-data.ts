@@ -75,11 +75,11 @@ export async function findDuplicates(
       passes.push({ modulus: modulus * passesPerSplit, remainder: remainder + part * modulus });
   }
   if (ids.size === 0) return undefined;
+  const [cause, example] = index.accentInsensitiveFields
+    ? ['ignoreAccents', '"Émile" and "emile"']
+    : ['@caseInsensitive', '"Ada" and "ada"'];
   const [note, otherWay] = index.caseInsensitiveFields
-    ? [
-        ' With @caseInsensitive, "Ada" and "ada" are the same value.',
-        ' or leave out @caseInsensitive,',
-      ]
+    ? [` With ${cause}, ${example} are the same value.`, ` or leave out ${cause},`]
     : ['', ''];
   const message = `Stored records of model "${keyspace.name}" violate unique index "${index.name}": they share a value, or have one that is too long to index.${note}`;
   const hint = `Change or delete these records,${otherWay} and push again.`;

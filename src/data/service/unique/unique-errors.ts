@@ -1,5 +1,6 @@
 import { badInput, joinPhrases, marked, phrase, StoreError } from '../../../base/errors.ts';
 import {
+  foldingNote,
   indexLimits,
   wildcard,
   type IndexDefinition,
@@ -18,11 +19,11 @@ interface Subject {
 /** The message must not name `existingKey`, because the caller may not be allowed to read it. */
 export function uniqueViolation(
   { name: keyspace, model }: Keyspace,
-  { name: index, fields, caseInsensitiveFields }: IndexDefinition,
+  { name: index, fields, ...options }: IndexDefinition,
   keys: { readonly key: string; readonly existingKey: string },
 ): StoreError {
   const details = { keyspace, index, ...keys };
-  const note = caseInsensitiveFields ? ', ignoring case' : '';
+  const note = foldingNote(options);
   if (model) {
     const names = fields.map((path) =>
       namesIn(path)

@@ -75,7 +75,9 @@ function findMisfit(previous: Field | undefined, field: Field, shapes: Shapes): 
 }
 
 /** A new field counts too, because records keep the values of a removed field of the same name. */
-function findNewLimit(previous: Field | undefined, { check, bounds }: Field): string | undefined {
+function findNewLimit(previous: Field | undefined, field: Field): string | undefined {
+  const { check, bounds, isSearchable } = field;
+  if (isSearchable && !previous?.isSearchable) return 'becomes searchable';
   if (check && !isDeepStrictEqual(check, previous?.check)) return 'has a new @check';
   return bounds && !isDeepStrictEqual(bounds, previous?.bounds) ? 'has new bounds' : undefined;
 }

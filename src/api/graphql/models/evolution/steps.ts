@@ -1,3 +1,4 @@
+import { foldingNote } from '../../../../replication/indexing/definition.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { keyspaceFor, type KeyspaceIndex } from '../../../../data/models/model-keyspace.ts';
 import type { Cascade, Model } from '../../../../data/models/model.ts';
@@ -101,8 +102,8 @@ function describe(model: string, action: PushAction): string {
     case 'UPDATE_RULES':
       return `Change the access rules of ${model}.`;
     case 'CREATE_INDEX': {
-      const { name, unique, caseInsensitiveFields } = action.index;
-      const note = caseInsensitiveFields ? ', ignoring case' : '';
+      const { name, unique } = action.index;
+      const note = foldingNote(action.index);
       return `Create ${unique ? 'unique ' : ''}index ${name} of ${model}${note}.`;
     }
     case 'UPDATE_ON_DELETE': {

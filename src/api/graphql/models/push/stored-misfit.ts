@@ -18,6 +18,11 @@ export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType
   if (misfit) return { message: `${textOf(describeMisfit(misfit))}.`, hint };
   const [failed] = findFieldErrors(shape, value);
   if (!failed) return undefined;
+  if (fields.some(({ name, isSearchable }) => isSearchable && name === failed.path))
+    return {
+      message: `field "${failed.path}" fails a limit: ${failed.message}`,
+      hint: 'Update or delete these records first, or change the directives of the field.',
+    };
   return {
     message: `field "${failed.path}" fails its @check or its bounds: ${failed.message}`,
     hint: 'Update or delete these records first, or relax the limit.',
