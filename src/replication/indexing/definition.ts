@@ -32,9 +32,14 @@ export interface IndexDefinition extends FieldOptions {
   readonly fields: readonly string[];
   /** If true, no two live keys can have the same values in the fields. Stored only if true. */
   readonly unique?: boolean | undefined;
+  /** One for each field, if the index lists values as its model reads them. Only `withDecodings` sets it. */
+  readonly decodings?: readonly Decoding[] | undefined;
 }
 
-export type IndexInput = Omit<IndexDefinition, 'id'>;
+/** Both round a number to a double, and read a misplaced object or list as null. `time` also respells a time in UTC. */
+export type Decoding = 'scalar' | 'time';
+
+export type IndexInput = Omit<IndexDefinition, 'id' | 'decodings'>;
 
 /** Returns only the members that define an index, without those that are false or empty. */
 export function toIndexInput(index: IndexInput): IndexInput {

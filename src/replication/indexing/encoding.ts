@@ -9,6 +9,11 @@ export class ExactNumber {
   }
 }
 
+/** Rounds an `ExactNumber` to the nearest double, if that is finite. Returns any other value as it is. */
+export function rounded(value: unknown): unknown {
+  return value instanceof ExactNumber && Number.isFinite(+value.text) ? +value.text : value;
+}
+
 /** The reasons why a value has no entry of its own in an index. They are stored in terms, so they never change. */
 export const skipReasons = [
   'OBJECT',
@@ -89,7 +94,7 @@ function encodeNumber(text: string, { clamps = false } = {}): string | Skipped {
 const longNumbers = /(?<![\d.])\d(?:[\d.]{15,}(?:[eE][+-]?\d+)?|[\d.]{0,14}[eE][+-]?\d{3,})/g;
 
 /** A longer number survives too if it is how its double prints, as are all numbers that JavaScript writes. */
-function mayLosePrecision(text: string): boolean {
+export function mayLosePrecision(text: string): boolean {
   return text.match(longNumbers)?.some((number) => String(Number(number)) !== number) ?? false;
 }
 

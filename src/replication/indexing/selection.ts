@@ -1,12 +1,13 @@
 import { badInput, marked, phrase } from '../../base/errors.ts';
 import { prefixBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
-import { collationAt, type Collation, type IndexDefinition } from './definition.ts';
+import { collationAt, type IndexDefinition } from './definition.ts';
 import {
   afterAllValues,
   encodePrefix,
   encodeValue,
   parseValue,
+  rounded,
   type SkipReason,
 } from './encoding.ts';
 import {
@@ -51,7 +52,7 @@ type Bounds = Pick<Selection, 'from' | 'to'>;
 export function select(index: IndexDefinition, conditions: Conditions): Selection {
   const { equal = [], from, to, prefix } = conditions;
   checkShape(index, conditions);
-  const fixed = equal.map((text, at) => encodeArgument(text, 'equal', collationAt(index, at)));
+  const fixed = equal.map((text, at) => encodeArgument(text, 'equal', index, at));
   const base = valuePrefix(index) + fixed.join('');
   const collation = collationAt(index, equal.length);
   if (prefix !== undefined) {
@@ -60,12 +61,12 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
         `Argument "prefix" does not apply to index "${index.name}", which orders this field as numbers. Use "from" and "to".`,
         'prefix',
       );
-    encodeArgument(JSON.stringify(prefix), 'prefix', 'exact');
+    encodeArgument(JSON.stringify(prefix), 'prefix', index, equal.length);
     const start = base + encodePrefix(String(collate(collation, prefix)));
     return between(index, { from: start, to: prefixBounds(start).to ?? base + afterAllValues });
   }
-  const lower = from === undefined ? '' : encodeArgument(from, 'from', collation);
-  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', collation);
+  const lower = from === undefined ? '' : encodeArgument(from, 'from', index, equal.length);
+  const upper = to === undefined ? afterAllValues : encodeArgument(to, 'to', index, equal.length);
   if (compareKeys(lower, upper) > 0)
     throw badInput(
       phrase`Argument "${marked('name', 'from')}" sorts after "${marked('name', 'to')}". The order is null, false, true, numbers, strings. Swap them; to read backward, use "last".`,
@@ -156,8 +157,15 @@ const problems: Partial<Record<SkipReason, string>> = {
   INVALID_STRING: 'is not well-formed Unicode: it contains a lone surrogate',
 };
 
-function encodeArgument(text: string, field: keyof Conditions, collation: Collation): string {
-  const encoded = encodeValue(collate(collation, parseValue(text)));
+function encodeArgument(
+  text: string,
+  field: keyof Conditions,
+  index: IndexDefinition,
+  position: number,
+): string {
+  const [collation, value] = [collationAt(index, position), parseValue(text)];
+  const isRounded = index.decodings !== undefined && collation !== 'decimal';
+  const encoded = encodeValue(collate(collation, isRounded ? rounded(value) : value));
   if (typeof encoded === 'string') return encoded;
   const subject =
     field === 'equal' ? 'A value in "equal"' : phrase`Argument "${marked('name', field)}"`;

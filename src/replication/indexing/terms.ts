@@ -1,5 +1,7 @@
+import { isDecimal } from '../../base/json/decimal.ts';
 import { numberPattern } from '../../base/json/number.ts';
 import { namesIn } from '../../base/json/pointer.ts';
+import { parseDateTime } from '../../base/runtime/date-time.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import {
   collationAt,
@@ -7,6 +9,7 @@ import {
   indexLimits,
   wildcard,
   type Collation,
+  type Decoding,
   type IndexDefinition,
 } from './definition.ts';
 import {
@@ -14,6 +17,7 @@ import {
   encodeValue,
   ExactNumber,
   parseValue,
+  rounded,
   type Skipped,
   type SkipReason,
 } from './encoding.ts';
@@ -163,8 +167,11 @@ export function uniqueTermsOf(
   index: IndexDefinition,
   value: unknown,
 ): readonly (string | Skipped)[] {
-  return combineFields(index, value, encodedNull);
+  return combineFields(withoutDecodings(index), value, encodedNull);
 }
+
+/** Claims are named after their terms, so those must not change when an index gets its decodings. */
+const withoutDecodings = memoize((index: IndexDefinition) => ({ ...index, decodings: undefined }));
 
 const encodedNull = encodeValue(null);
 
@@ -206,6 +213,7 @@ interface Path {
   readonly names: readonly string[];
   readonly inElement?: readonly string[];
   readonly collation: Collation;
+  readonly decoding: Decoding | undefined;
   /** The field's default, from `parseValue`. */
   readonly fallback: { readonly value: unknown; readonly replacesNull: boolean } | undefined;
 }
@@ -216,8 +224,9 @@ const pathsOf = memoize((index: IndexDefinition): readonly Path[] =>
     const collation = collationAt(index, position);
     const given = defaultAt(index, position);
     const fallback = given && { value: parseValue(given.value), replacesNull: given.replacesNull };
-    if (at < 0) return { names, collation, fallback };
-    return { names: names.slice(0, at), inElement: names.slice(at + 1), collation, fallback };
+    const options = { collation, fallback, decoding: index.decodings?.[position] };
+    if (at < 0) return { names, ...options };
+    return { names: names.slice(0, at), inElement: names.slice(at + 1), ...options };
   }),
 );
 
@@ -237,11 +246,23 @@ function encodeField(
       ? wordsOf(value).map((word) => encode(indexedPartOf(word)))
       : [];
   if (!inElement || value === null || value === undefined)
-    return [encode(collate(collation, value))];
-  if (!Array.isArray(value)) return [{ reason: 'NOT_A_LIST' }];
+    return [encode(indexedForm(path, value))];
+  if (!Array.isArray(value)) return [path.decoding ? encodedNull : { reason: 'NOT_A_LIST' }];
   if (value.length > maxElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
   if (value.length === 0) return [encode(null)];
-  return value.map((element) => encode(collate(collation, memberAt(element, inElement))));
+  return value.map((element) => encode(indexedForm(path, memberAt(element, inElement))));
+}
+
+const storedTime = /^.{10}T.{8}\.\d{3}Z$/;
+
+/** With a decoding, this must agree with the value that `toRow` gives a filter. */
+function indexedForm({ collation, decoding }: Path, value: unknown): unknown {
+  if (!decoding) return collate(collation, value);
+  if (typeof value === 'object') return value instanceof ExactNumber ? rounded(value) : null;
+  if (collation === 'decimal' && !isDecimal(value)) return value;
+  const isRespelled = decoding === 'time' && typeof value === 'string' && !storedTime.test(value);
+  const timeMs = isRespelled ? parseDateTime(value) : undefined;
+  return timeMs === undefined ? collate(collation, value) : new Date(timeMs).toISOString();
 }
 
 /** Returns the form in which a field indexes a value or an argument. The words of a search are folded already. */

@@ -181,9 +181,11 @@ class QueryGroup<T> {
   }
 
   #count(index: IndexDefinition, added: number): void {
-    const queries = (this.#indexes.get(index.id)?.queries ?? 0) + added;
-    if (queries > 0) this.#indexes.set(index.id, { index, queries });
-    else this.#indexes.delete(index.id);
+    // A query keeps the definition that it started with.
+    const name = `${index.id} ${index.decodings?.join()}`;
+    const queries = (this.#indexes.get(name)?.queries ?? 0) + added;
+    if (queries > 0) this.#indexes.set(name, { index, queries });
+    else this.#indexes.delete(name);
     if (this.#indexes.size === this.#catalog.indexes.length) return;
     const indexes = Array.from(this.#indexes.values(), (entry) => entry.index);
     this.#catalog = { ...this.#catalog, indexes };

@@ -2,8 +2,12 @@ import { badInput } from '../../../base/errors.ts';
 import {
   indexLimits,
   toIndexInput,
+  type Decoding,
   type IndexDefinition,
 } from '../../../replication/indexing/definition.ts';
+import { namesIn } from '../../../base/json/pointer.ts';
+import { declaredTypeAt } from '../../models/declared-members.ts';
+import type { KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import type { Rule } from '../../rules/rule.ts';
 import type { Index, IndexFailure } from './index-record.ts';
 import { usersCanWriteList } from './user-lists.ts';
@@ -61,6 +65,29 @@ export function withoutIndex(
 ): CatalogRecord | undefined {
   const indexes = catalog.indexes.filter((index) => index.name !== name);
   if (indexes.length === catalog.indexes.length) return undefined;
+  return { version: versionAfter(catalog.version, nowMs), indexes };
+}
+
+/**
+ * Gives the model's own indexes their `decodings`, and removes those of any other. An index stays ready, because the
+ * backfill of the new version changes only the terms of unusual values. Returns undefined if nothing changes.
+ *
+ * Call it only once older gateways are locked out, because they would compute other terms.
+ */
+export function withDecodings(
+  catalog: CatalogRecord,
+  { model, modelIndexes = [] }: Pick<KeyspaceSettings, 'model' | 'modelIndexes'>,
+  nowMs: number,
+): CatalogRecord | undefined {
+  const decodingOf = (path: string): Decoding => {
+    const type = model && declaredTypeAt(model, namesIn(path));
+    return type?.kind === 'scalar' && type.name === 'DateTime' ? 'time' : 'scalar';
+  };
+  const indexes = catalog.indexes.map((index) => {
+    const decodings = modelIndexes.includes(index.name) ? index.fields.map(decodingOf) : undefined;
+    return decodings?.join() === index.decodings?.join() ? index : { ...index, decodings };
+  });
+  if (indexes.every((index, at) => index === catalog.indexes[at])) return undefined;
   return { version: versionAfter(catalog.version, nowMs), indexes };
 }
 

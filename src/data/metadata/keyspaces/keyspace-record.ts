@@ -97,6 +97,10 @@ const indexSchema = z.object({
   fields: z.array(z.string()).readonly(),
   unique: z.boolean().optional(),
   ...fieldOptionsSchema.shape,
+  decodings: z
+    .array(z.enum(['scalar', 'time']))
+    .readonly()
+    .optional(),
   isReady: z.boolean(),
   rebuiltAt: z.int().optional(),
   checksLists: z.literal(true).optional(),

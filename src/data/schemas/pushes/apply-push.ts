@@ -8,6 +8,7 @@ import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { IndexBuilder } from '../../service/indexes/index-builder.ts';
 import { rulesCacheMs, type Directory } from '../../metadata/keyspaces/directory.ts';
 import { toSettings, type Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { waitUntilLoaded } from '../../metadata/keyspaces/propagation.ts';
 import { fenceForModels } from '../../metadata/keyspaces/settings-fence.ts';
 import { slowWriteMs } from '../../service/write/prepared-write.ts';
@@ -217,22 +218,23 @@ async function writeAll(deps: ApplyDeps, lease: PushLease, targets: readonly Key
   const builds: Promise<void>[] = [];
   for (const target of targets) {
     const keyspace = await write(deps, lease, target);
-    const { droppedIndexes, addedIndexes } = target;
+    const { droppedIndexes, existing } = target;
     if (droppedIndexes.some(({ unique }) => unique)) deps.directory.onUniqueDropped();
-    if (keyspace && droppedIndexes.length + addedIndexes.length > 0)
+    if (keyspace && keyspace.indexVersion !== existing?.indexVersion)
       builds.push(deps.indexBuilder.build(keyspace));
   }
   return builds;
 }
 
 async function write(
-  { coordinator: { clock }, directory }: ApplyDeps,
+  { coordinator: { clock }, directory, cluster }: ApplyDeps,
   lease: PushLease,
   target: KeyspaceTarget,
 ): Promise<Keyspace | undefined> {
   await lease.renew();
+  const canDecode = isFenced(cluster, 'decodings');
   return directory.changeForPush(lease.tenant, target.name, (before) =>
-    recordAfterPush(before, target, { fence: lease.fence, nowMs: clock.nowMs() }),
+    recordAfterPush(before, target, { fence: lease.fence, nowMs: clock.nowMs(), canDecode }),
   );
 }
 

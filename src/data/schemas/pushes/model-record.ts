@@ -1,6 +1,11 @@
 import { StoreError } from '../../../base/errors.ts';
 import { withCascadeStarts } from '../../metadata/keyspaces/link.ts';
-import { checkCanAdd, withIndex, withoutIndex } from '../../metadata/indexes/catalog-changes.ts';
+import {
+  checkCanAdd,
+  withDecodings,
+  withIndex,
+  withoutIndex,
+} from '../../metadata/indexes/catalog-changes.ts';
 import {
   keyspaceOf,
   settingsWithDefaults,
@@ -14,7 +19,7 @@ import { pushOvertaken } from './push-lease.ts';
 export function recordAfterPush(
   before: KeyspaceRecord | undefined,
   target: KeyspaceTarget,
-  { fence, nowMs }: { readonly fence: number; readonly nowMs: number },
+  { fence, nowMs, canDecode }: Readonly<{ fence: number; nowMs: number; canDecode: boolean }>,
 ): KeyspaceRecord {
   if ((before?.pushFence ?? 0) > fence) throw pushOvertaken();
   const live = before?.dropped === false ? before : undefined;
@@ -24,7 +29,8 @@ export function recordAfterPush(
   const { replicationFactor, regions } = live?.settings ?? target.settings;
   const placed = { ...target.settings, replicationFactor, regions };
   const settings = withCascadeStarts(placed, live?.settings, nowMs, target.deferredCascades);
-  const catalog = catalogAfterPush(live, target, nowMs);
+  let catalog = catalogAfterPush(live, target, nowMs);
+  if (catalog && canDecode) catalog = withDecodings(catalog, settings, nowMs) ?? catalog;
   checkLevelKept(target.name, settings, catalog?.indexes);
   const version = base.version + 1;
   return { ...base, version, settings, catalog, pushFence: fence } as KeyspaceRecord;

@@ -5,6 +5,8 @@ import type { GuardedReplica } from '../../../replication/replica/guard/guarded-
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
+import { withDecodings } from '../../metadata/indexes/catalog-changes.ts';
 
 interface CatalogChecksDeps {
   readonly clock: Clock;
@@ -35,12 +37,14 @@ export class CatalogChecks {
     const { cluster, directory } = this.#deps;
     const replicas = cluster.members.filter(({ state }) => state !== 'DOWN');
     const fingerprint = await directory.fingerprint().catch(() => undefined);
-    const state = fingerprint && [fingerprint, ...replicas.map(historyOf)].join();
+    const canDecode = isFenced(cluster, 'decodings');
+    const state = fingerprint && [fingerprint, canDecode, ...replicas.map(historyOf)].join();
     if (state !== undefined && state === this.#settledState) return;
     const indexed = (await directory.all()).filter((one) => one.indexVersion !== undefined);
     const builtOn = new Map<string, Set<string>>();
     let unbuilt = 0;
-    await forEachLimited(indexed, maxConcurrentChecks, async (keyspace) => {
+    await forEachLimited(indexed, maxConcurrentChecks, async (listed) => {
+      const keyspace = canDecode ? await this.#addDecodings(listed) : listed;
       const name = [keyspace.tenant, keyspace.storageName, keyspace.indexVersion].join('/');
       const known = this.#builtOn.get(name) ?? new Set();
       builtOn.set(name, known);
@@ -50,6 +54,17 @@ export class CatalogChecks {
     });
     this.#builtOn = builtOn;
     this.#settledState = unbuilt === 0 ? state : undefined;
+  }
+
+  /** Upgrades the indexes that were created while older gateways could still run. */
+  async #addDecodings(keyspace: Keyspace): Promise<Keyspace> {
+    const { clock, directory } = this.#deps;
+    const { indexVersion: version = 0, indexes = [] } = keyspace;
+    if (!withDecodings({ version, indexes }, keyspace, 0)) return keyspace;
+    const changed = await directory.changeCatalog(keyspace, (catalog, settings) =>
+      withDecodings(catalog, settings, clock.nowMs()),
+    );
+    return changed ?? keyspace;
   }
 
   async #isBuilt(

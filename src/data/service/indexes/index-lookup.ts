@@ -62,7 +62,11 @@ export function catalogOf({ indexes = [], indexVersion = 0, conflicts }: Keyspac
     merges: policies[conflicts].merges,
     indexes: indexes
       .filter(({ failure }) => !failure)
-      .map((index) => ({ id: index.id, ...toIndexInput(index) })),
+      .map((index) => ({
+        id: index.id,
+        ...toIndexInput(index),
+        ...(index.decodings && { decodings: index.decodings }),
+      })),
   };
 }
 

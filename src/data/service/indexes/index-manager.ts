@@ -5,7 +5,7 @@ import { rulesCacheMs, type Directory } from '../../metadata/keyspaces/directory
 import { checkOpen, keyspaceNotFound } from '../../metadata/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { checkNotModelIndex } from '../../metadata/keyspaces/model-guards.ts';
-import { fenceOlderGateways } from '../../metadata/keyspaces/older-gateways.ts';
+import { fenceOlderGateways, isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { requestTimes } from '../request/request-plan.ts';
 import { findMisfits } from '../records/stored-data.ts';
 import type { Caller, IndexAdministration } from '../store.ts';
@@ -14,6 +14,7 @@ import type { ClaimCleaner } from '../unique/claim-cleaner.ts';
 import { checkLevelForUnique } from '../../metadata/indexes/required-level.ts';
 import {
   checkCanAdd,
+  withDecodings,
   withIndex,
   withoutIndex,
   withUniqueRebuilt,
@@ -100,7 +101,10 @@ export class IndexManager implements IndexAdministration {
       checkLevelForUnique(keyspace.name, settings, input);
       checkCanAdd(keyspace.name, catalog.indexes, input);
       const rules = isRestored ? undefined : settings.rules;
-      return withIndex(catalog, input, coordinator.clock.nowMs(), rules);
+      const nowMs = coordinator.clock.nowMs();
+      const added = withIndex(catalog, input, nowMs, rules);
+      if (!isFenced(cluster, 'decodings')) return added;
+      return withDecodings(added, settings, nowMs) ?? added;
     });
     if (!changed) throw keyspaceNotFound(keyspace.name);
     return changed;

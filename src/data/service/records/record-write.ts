@@ -17,6 +17,7 @@ import {
   type Author,
   type Credentials,
 } from './protected-write.ts';
+import { roundEdit, roundRecord } from './rounded-numbers.ts';
 
 /**
  * Makes a write a typed mutation. A creation then requires an absent key, and the other actions an existing one. The
@@ -78,7 +79,7 @@ export function prepareContent(
   if (edits) checkEdits(shape, edits, key);
   else if (whole !== null) checkRecord(shape, whole, key);
   checkContext(keyspace, shape, args);
-  const content = record ? { value: whole, edits } : withoutRepeats(shape, given);
+  const content = record ? { value: whole, edits } : normalize(keyspace, shape, given);
   // A generic put that leaves out its author is checked once it is known to create the record.
   const misplaced = content.value && checkPartition(keyspace.model ?? shape, key, content.value);
   if (misplaced) throw misplaced;
@@ -100,10 +101,13 @@ function checkContext(
   throw badInput(message, 'context');
 }
 
-function withoutRepeats(shape: RecordShape, { value, edits }: Content): Content {
+/** Gives a generic write the form that a typed one has. */
+function normalize(keyspace: Keyspace, shape: RecordShape, { value, edits }: Content): Content {
   return {
-    value: value && withDistinctSets(shape, value),
-    edits: edits?.map((edit) => withDistinctSet(shape, edit)),
+    value: value && withDistinctSets(shape, roundRecord(keyspace, value)),
+    edits: edits
+      ?.flatMap((edit) => roundEdit(keyspace, edit))
+      .map((edit) => withDistinctSet(shape, edit)),
   };
 }
 

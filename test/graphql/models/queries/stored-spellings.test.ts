@@ -1,0 +1,84 @@
+import { expect, test } from '@jest/globals';
+import { admin, failure, withGateways } from '../push/support.ts';
+import { withModels } from '../support.ts';
+
+const long = '0.10000000000000000001';
+const index = '@index(name: "byN", fields: ["group", "n"])';
+const model = (name, head, type) => `type ${name} @model ${head} { id: ID! group: ID n: ${type} }`;
+const time = '"2026-01-01T10:00:00.000Z"';
+
+test.each([
+  ['Float', ['0.1', '0'], [long, '0.1', '0.09999999999999999999', '1e-400', '-0', '{}', 'null']],
+  ['Int', ['1'], ['1.00000000000000000001', '1', '10e-1', '0.99999999999999999999', '[1]', '"1"']],
+  ['DateTime', [time], ['"2026-01-01T11:00+01"', time, '"2026-01-01T10:00:00Z"', '"soon"']],
+  ['Decimal', ['"100"'], ['"1e2"', '"100.0"', '"101"', '{}']],
+])('an index and a filter agree on every stored spelling of %s', (type, operands, values) =>
+  withModels(
+    model('Plain', '', type) + model('Item', index, type),
+    async ({ world, compiled, put, run }) => {
+      const { directory, indexBuilder } = world.gateways[0].assembled;
+      for (const { name, shape } of compiled.models) {
+        for (const [at, n] of values.entries()) await put(name, `k${at}`, `{"group":"g","n":${n}}`);
+        await directory.changeForPush('t', name, (record) => ({
+          ...record,
+          version: record.version + 1,
+          settings: { ...record.settings, model: shape, modelIndexes: ['byN'] },
+        }));
+      }
+      const conditions = operands.flatMap((value) =>
+        ['eq', 'lt', 'lte', 'gt', 'gte'].map((operator) => `n: { ${operator}: ${value} }`),
+      );
+      const resultsOf = async (field) => {
+        const lists = ['', 'n: { isNull: true }', ...conditions].map(
+          (condition, at) =>
+            `q${at}: ${field}(where: { group: { eq: "g" } ${condition} }, orderBy: { n: ASC }) { totalCount nodes { id } }`,
+        );
+        return (await run(`{ ${lists.join(' ')} }`)).data;
+      };
+      const expected = await resultsOf('plains');
+      expect(expected.q0.totalCount).toBe(values.length);
+      // The control: until the sweep, the index is as an earlier release built it.
+      expect(await resultsOf('items')).not.toEqual(expected);
+      await indexBuilder.sweep();
+      await world.sleep(5_000);
+      expect(await resultsOf('items')).toEqual(expected);
+    },
+    { validatesWrites: false },
+  ),
+);
+
+const found = async ({ run }, n) =>
+  (await run(`{ find(keyspace: "Item", index: "byN", equal: [null, ${n}]) { nodes { key } } }`))
+    .nodes;
+
+test('a counter is indexed as it reads, although its exact total has more digits', () =>
+  withGateways(async ({ here }) => {
+    await here.push(model('Item', index, 'Float! @counter'));
+    await here.put('Item', 'a', { n: 100 });
+    await here.run(`mutation {
+      update(keyspace: "Item", key: "a", changes: [{ increment: { path: "/n", by: ${1 / 3} } }]) { __typename }
+    }`);
+    for (const n of [(await here.value('Item', 'a')).n, '100.3333333333333333'])
+      expect(await found(here, n)).toEqual([{ key: 'a' }]);
+  }));
+
+test('beside an older gateway, an index keeps its terms, and writes round its numbers', () =>
+  withGateways(async ({ here }) => {
+    for (const { identityStore } of here.assembled.cluster.members)
+      Object.assign(identityStore, {
+        connectedLevels: async () => [11],
+        excludeLegacyGateways: async () => undefined,
+      });
+    await here.push(model('Item', index, 'Float seats: [Int!] @unique'));
+    await here.assembled.indexBuilder.sweep();
+    expect((await here.keyspace('Item')).indexes[0].decodings).toBeUndefined();
+    const put = (key, value) => here.store.put(admin, { keyspace: 'Item', key, value }, {});
+    await put('a', `{ "n": ${long}, "seats": [1] }`);
+    await put('b', '{}');
+    await here.run(`mutation {
+      update(keyspace: "Item", key: "b", changes: [{ set: { path: "/n", value: ${long} } }]) { __typename }
+    }`);
+    expect(await found(here, 0.1)).toEqual([{ key: 'a' }, { key: 'b' }]);
+    const duplicate = put('c', '{"seats":[2, 1.00000000000000000001]}');
+    expect((await failure(duplicate)).code).toBe('UNIQUE_VIOLATION');
+  }));
