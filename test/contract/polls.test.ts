@@ -44,11 +44,15 @@ describe.each([
   const head = async () => (await poll(undefined)).position;
   const keysOf = ({ changes }) => changes?.map(({ key }) => key).sort();
 
-  async function store(storageName, key, { tenant = 't', value = '1' } = {}) {
+  async function store(storageName, key, { tenant = 't', value = '1', terms } = {}) {
     counter += 1;
     const version = { dot: { actor: 'a', counter }, writeId: `w${counter}`, writtenAtUs: counter };
     const next = write(emptyCell, seenOf(emptyCell), { ...version, value });
-    await subject.replica.swap({ tenant, storageName, key }, { expected: 0n, next }, inTime());
+    await subject.replica.swap(
+      { tenant, storageName, key },
+      { expected: 0n, next, terms },
+      inTime(),
+    );
     return next;
   }
 
@@ -66,6 +70,35 @@ describe.each([
     ]);
     expect(scanned).toBe(4);
     expect((await poll(position)).changes).toEqual([]);
+  });
+
+  test('returns only the keys with an entry in a part of an index, by their bytes, or none if they are too many', async () => {
+    const catalog = {
+      version: 1,
+      merges: false,
+      indexes: [{ id: '1', name: 'i', fields: ['/a'] }],
+    };
+    const storeWith = (key, terms, tenant = 't') =>
+      store('listed', key, { tenant, terms: { version: 1, terms } });
+    for (const tenant of ['t', 'other'])
+      await subject.replica.installIndexes({ tenant, storageName: 'listed' }, catalog, inTime());
+    await storeWith('earlier', ['1:b']);
+    const start = await head();
+    const terms = { a: ['1:b'], b: ['1:B'], c: ['1:a', '1:é"'], d: ['1:c'], e: ['1:c'], f: [] };
+    for (const [key, own] of Object.entries(terms)) await storeWith(key, own);
+    await storeWith('earlier', ['1:b'], 'other');
+    const bounds = ['1:b', '1:c\u0001e', '1:z"\\', '1:\u{10ffff}'];
+    const listed = (maxKeys, limit = 100) =>
+      poll(start, {
+        keyspaces: [{ storageName: 'listed' }],
+        limit,
+        listedIn: { bounds, maxKeys },
+      }).then(keysOf);
+    expect([await listed(3), await listed(2), await listed(3, 6)]).toEqual([
+      ['a', 'c', 'd'],
+      undefined,
+      undefined,
+    ]);
   });
 
   test('returns only the partitions that it names, in the keyspaces that name any', async () => {

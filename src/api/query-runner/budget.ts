@@ -1,16 +1,28 @@
 import { randomScale } from '../../security/access/store/index-scan-limit.ts';
 import type { Random } from '../../base/runtime/random.ts';
+import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 
 /** Quotas are charged for each thousand records, at the rate of a USER's long scans. */
 const [chargedRecords, costPerCharge] = [1_000, 250];
 /** A USER's operation may pass up to this many times the limit in rows, including hidden ones. */
 const hiddenRowsFactor = 4;
+/** An operation may get this many times the limit refunded. */
+const refundFactor = 3;
 
 interface BudgetOptions {
   readonly maxScannedRecords: number;
   readonly charge?: ((cost: number) => void) | undefined;
   /** Set for a USER. */
   readonly random: Random | undefined;
+}
+
+type Totals = ReturnType<typeof initialTotals>;
+
+function initialTotals({ maxScannedRecords, random }: BudgetOptions) {
+  // With a low limit, the padding of a few reads must not reach this one.
+  const rows = hiddenRowsFactor * Math.max(maxScannedRecords, 5_000);
+  const maxRows = random ? rows * randomScale(random) : Infinity;
+  return { maxRows, rows: 0, used: 0, uncharged: 0, refunded: 0 };
 }
 
 /**
@@ -20,35 +32,79 @@ interface BudgetOptions {
  */
 export class ScanBudget {
   readonly #options: BudgetOptions;
-  readonly #maxRows: number;
-  #used = 0;
-  #rows = 0;
-  #uncharged = 0;
+  readonly #totals: Totals;
+  #spent = 0;
 
-  constructor(options: BudgetOptions) {
-    const { maxScannedRecords, random } = options;
+  constructor(options: BudgetOptions, totals = initialTotals(options)) {
     this.#options = options;
-    // With a low limit, the padding of a few reads must not reach this one.
-    const rows = hiddenRowsFactor * Math.max(maxScannedRecords, 5_000);
-    this.#maxRows = random ? rows * randomScale(random) : Infinity;
+    this.#totals = totals;
+  }
+
+  /** Returns the budget of one field, which shares the limits of this one. */
+  forField(): ScanBudget {
+    return new ScanBudget(this.#options, this.#totals);
+  }
+
+  /** The records that this field has spent and not got back. */
+  get spent(): number {
+    return this.#spent;
+  }
+
+  /** The records that `refund` can still return. */
+  get refundable(): number {
+    return refundFactor * this.#options.maxScannedRecords - this.#totals.refunded;
+  }
+
+  /** Takes back work that only the use of an index has caused, so that an index makes no query fail. Quotas keep it. */
+  refund(records: number): void {
+    const granted = Math.min(records, this.refundable);
+    this.#spent -= granted;
+    this.#totals.used -= granted;
+    this.#totals.refunded += granted;
   }
 
   get left(): number {
-    return this.#rows >= this.#maxRows ? 0 : this.#options.maxScannedRecords - this.#used;
+    return this.#totals.rows >= this.#totals.maxRows
+      ? 0
+      : this.#options.maxScannedRecords - this.#totals.used;
   }
 
   /** `weight` is the part of a record that each one counts as. Quotas count it in full. */
   spend(records: number, weight = 1): void {
-    this.#used += records * weight;
-    this.#uncharged += records;
-    const charges = Math.floor(this.#uncharged / chargedRecords);
-    this.#uncharged -= charges * chargedRecords;
+    this.#spent += records * weight;
+    this.#totals.used += records * weight;
+    this.#totals.uncharged += records;
+    const charges = Math.floor(this.#totals.uncharged / chargedRecords);
+    this.#totals.uncharged -= charges * chargedRecords;
     if (charges > 0) this.#options.charge?.(charges * costPerCharge);
   }
 
   /** Counts rows, including hidden ones. Returns false only well beyond the limit, so that most calls can finish. */
   pass(rows: number): boolean {
-    this.#rows += rows;
-    return this.#rows < 2 * this.#maxRows;
+    this.#totals.rows += rows;
+    return this.#totals.rows < 2 * this.#totals.maxRows;
+  }
+}
+
+/** The part of a field's memory that one store call holds. */
+export class HeldMemory {
+  readonly #memory: Workspace;
+  readonly #maxBytes: number;
+  #bytes = 0;
+
+  constructor(memory: Workspace, maxBytes = Infinity) {
+    this.#memory = memory;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Returns false if the bytes do not fit. */
+  readonly hold = (bytes: number): boolean => {
+    if (this.#bytes + bytes > this.#maxBytes || !this.#memory.resize(bytes)) return false;
+    this.#bytes += bytes;
+    return true;
+  };
+
+  release(): void {
+    this.#memory.resize(-this.#bytes);
   }
 }

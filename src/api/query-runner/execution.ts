@@ -1,7 +1,6 @@
 import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import { idColumn } from '../../data/queries/conditions.ts';
-import type { ImpliedFilters } from '../../data/queries/implied-filter.ts';
 import {
   idsIn,
   joinOf,
@@ -11,63 +10,32 @@ import {
   withIds,
   type Join,
 } from '../../data/queries/joins.ts';
-import { matches, matchesBriefly, matchingSteps, type Row } from '../../data/queries/matches.ts';
+import { matches, matchesBriefly, matchingSteps } from '../../data/queries/matches.ts';
 import { memberBytes } from '../../data/queries/page-collector.ts';
-import { adviseIndex, orderings, planQuery, type PlanOptions } from '../../data/queries/plan.ts';
-import type { Filter, Query, RelatedFilter } from '../../data/queries/query.ts';
-import { adviseOwnerIndex, planWithRules, type RulePlan } from '../../data/queries/rule-plan.ts';
+import { maxScans, planQuery } from '../../data/queries/plan.ts';
+import { everything, type Filter, type RelatedFilter } from '../../data/queries/query.ts';
+import { planWithRules } from '../../data/queries/rule-plan.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { finishInSlices, mapInSlices } from '../../base/runtime/time-slices.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
 import type { Entry, ReadableRecords } from '../../data/service/store.ts';
 import { decodedBytes } from './decode-values.ts';
-import type { ScanBudget } from './budget.ts';
+import { HeldMemory, type ScanBudget } from './budget.ts';
 import { meterOf, type Batch, type QueryReads } from './reads.ts';
 import { toRow } from './rows.ts';
-import { OpenScan } from './scan.ts';
-import { isStop, mapUntilStop, outOfMemory, outOfRecords, type Stop } from './stops.ts';
-
-export interface PlanReport {
-  readonly model: string;
-  /** Undefined if the query read keys. A union of several indexes lists them, separated by commas. */
-  readonly index: string | undefined;
-  /** True if the query may have to read the whole model. A page that needs no filter or sort does not. */
-  readonly isFullScan: boolean;
-  examined: number;
-  /** The IDs of the replicas that the query asked. */
-  readonly replicas: Set<string>;
-  /** The `@index` directive that would help. */
-  readonly advice?: string | undefined;
-}
-
-export interface Planned extends RulePlan {
-  readonly query: Pick<Query, 'filter' | 'order'>;
-  readonly order: NonNullable<PlanOptions['order']>;
-  readonly implied?: ImpliedFilters | undefined;
-}
-
-export interface Examined {
-  readonly entry: Entry;
-  readonly row: Row;
-  /** The memory of the entry and the row. */
-  readonly bytes: number;
-  isMatch: boolean | undefined;
-}
-
-/** A planned query and the consumer of its matches. A consumer that returns a stop ends the reads of all tasks. */
-export interface Task extends Planned {
-  /** Set if the task needs only IDs. It is the part of a record that each one counts as. */
-  readonly keyWeight?: number | undefined;
-  /** Returns the scans to read next, or none if the task is finished. */
-  next(): readonly OpenScan[];
-  /** The size of a scan's first read. Default: a share of one call. */
-  readonly firstSize?: number | undefined;
-  /** Takes a match. Those of one scan arrive in its order. */
-  add(record: Examined): Stop | undefined;
-  /** Called after the matches of a batch, with its last record, which need not match. */
-  endBatch?(scan: OpenScan, last: Examined | undefined): Stop | undefined;
-}
+import type { OpenScan } from './scan.ts';
+import {
+  isExhausted,
+  isStop,
+  mapUntilStop,
+  outOfMemory,
+  outOfRecords,
+  type Stop,
+} from './stops.ts';
+import { avoidableIndex, indexesIn, type PlanReport, type PlanReports } from './plan-reports.ts';
+import { ScanWatch, type Restarts } from '../../data/service/read/watch/scan-watch.ts';
+import { canMove, countOf, forEachMatch, type Examined, type Planned, type Task } from './task.ts';
 
 export interface ExecutionDeps {
   readonly models: ReadonlyMap<string, Model>;
@@ -80,7 +48,8 @@ export interface ExecutionDeps {
   /** Set for a USER. */
   readonly readableOf?: ((model: Model) => Promise<ReadableRecords | undefined>) | undefined;
   readonly maxPageSize: number;
-  readonly report: (plan: PlanReport) => void;
+  readonly reports: PlanReports;
+  readonly restarts: Restarts;
 }
 
 interface Step {
@@ -101,18 +70,20 @@ const [entryBytes, scanBytes] = [600, 600];
 const [minFirstSize, maxFirstSize] = [10, 250];
 /** The first size of scans that are read together. Pages of this size share a statement on each replica. */
 const maxSharedSize = 100;
+/** The changed keys that are read together, and the related records that each may need. */
+const lateLimits = { keys: 250, related: 10 };
 /** Beyond these, reading a relation first is given up, and each record's relation is checked instead. */
 const leadingLimits = { ranges: 200, records: 5_000 };
 
 interface ReadScope {
   readonly isRelated: boolean;
   readonly report: PlanReport;
+  readonly watch: ScanWatch | undefined;
 }
 
 /** Runs the tasks of one field, and the queries that their relations need. */
 export class Execution {
   readonly #deps: ExecutionDeps;
-  readonly #reports = new Map<string, PlanReport>();
   /** For each relation, whether the records behind an ID include a match. */
   readonly #verdicts = new Map<RelatedFilter, Map<string, boolean>>();
   #rowsPerCall = rowsPerCall;
@@ -140,15 +111,18 @@ export class Execution {
       if (isStop(one)) return one;
       led.push(one);
     }
+    // An empty range takes work too, so the queries share a part of what can be refunded.
+    const share = Math.min(budget.refundable / 8, memory.maxBytes / scanBytes / 4) / queries.length;
+    const maxRanges = Math.min(maxScans, 1 + Math.floor(share));
     return mapUntilStop(clock, led, (query): Planned | Stop => {
-      const options = { indexes, order };
+      const options = { indexes, order, maxRanges };
       const own = { query, plan: planQuery(model, query, options), isRepeated: led.length > 1 };
       const ruled = implied && planWithRules(model, own, implied, options);
       if (ruled) implied.countUse();
       const { plan } = ruled ?? own;
       if (plan.scans.length > 1) {
-        // An empty range takes work too.
         budget.spend(plan.scans.length - 1);
+        budget.refund(plan.scans.length - 1);
         if (budget.left <= 0) return outOfRecords;
         if (!memory.resize(scanBytes * plan.scans.length)) return outOfMemory;
       }
@@ -174,24 +148,104 @@ export class Execution {
     return stop ?? records.filter(({ isMatch }) => isMatch);
   }
 
-  /** Reads until no task wants more, or until a stop, which leaves each task at the end of a batch. */
+  /**
+   * Reads until no task wants more, or until a stop, which leaves each task at the end of a batch. It then adds the
+   * records that have moved past the scans.
+   */
   async run(model: Model, tasks: readonly Task[], isRelated = false): Promise<Stop | undefined> {
+    const { reports, restarts, indexesOf } = this.#deps;
     const [first] = tasks;
     if (!first) return undefined;
-    const report = this.#reportOf(model, first);
+    const report = reports.of(model, first);
+    const watched = tasks.filter(canMove);
+    const hasCrossings = watched.some(({ plan }) => plan.hasCrossings);
+    const watch = watched.length > 0 ? new ScanWatch(restarts, { hasCrossings }) : undefined;
+    const stop = await this.#scan(model, tasks, { isRelated, report, watch });
+    if (stop && !isExhausted(stop)) return stop;
+    if (
+      watch &&
+      (!stop || first.addLate) &&
+      !(await this.#catchUp(model, watched, { isRelated, watch }))
+    ) {
+      const [index = ''] = watched.flatMap(({ plan }) => indexesIn(plan));
+      return { stop: 'gap', model: model.name, index };
+    }
+    if (!stop) return undefined;
+    const index = avoidableIndex(model, first, await indexesOf(model));
+    return {
+      ...(index !== undefined && { avoidable: { model: model.name, index } }),
+      ...stop,
+      ...(report.advice && { missingIndex: { model: model.name, directive: report.advice } }),
+    };
+  }
+
+  async #scan(model: Model, tasks: readonly Task[], scope: ReadScope): Promise<Stop | undefined> {
     for (let steps = this.#stepsOf(tasks); steps.length > 0; steps = this.#stepsOf(tasks)) {
       for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
-        const canRead = this.#deps.budget.left > 0;
-        const outcome = canRead
-          ? await this.#read(model, call, { isRelated, report })
-          : outOfRecords;
+        if (this.#deps.budget.left <= 0) return outOfRecords;
+        const outcome = await this.#read(model, call, scope);
         if (outcome === 'tooLarge') break;
-        if (!outcome) continue;
-        if (outcome.stop === 'index' || !report.advice) return outcome;
-        return { ...outcome, missingIndex: { model: model.name, directive: report.advice } };
+        if (outcome || scope.watch?.isBroken) return outcome;
       }
     }
     return undefined;
+  }
+
+  /** Reads the records that have changed during the scans, and passes on the matches. Returns false if it cannot. */
+  async #catchUp(
+    model: Model,
+    tasks: readonly Task[],
+    { isRelated, watch }: { isRelated: boolean; watch: ScanWatch },
+  ): Promise<boolean> {
+    const { reads, memory } = this.#deps;
+    const changed = await reads.changedKeys(watch);
+    if (!changed) return false;
+    const keys = changed.filter((key) => !tasks.every((task) => task.has?.(key)));
+    for (let size = Math.min(lateLimits.keys, this.#rowsPerCall); keys.length > 0;) {
+      const held = new HeldMemory(memory);
+      const context = {
+        model,
+        isRelated,
+        omitValues: false,
+        isRereading: true,
+        meter: meterOf(held.hold),
+      } as const;
+      try {
+        const batches = await reads.read([{ kind: 'keys', keys: keys.slice(0, size) }], context);
+        if (isStop(batches) && size === 1) return false;
+        if (isStop(batches)) size = Math.ceil(size / 4);
+        else if (await this.#deliverLate(model, tasks, batches[0]?.edges ?? []))
+          keys.splice(0, size);
+        else return false;
+      } finally {
+        held.release();
+      }
+    }
+    return true;
+  }
+
+  async #deliverLate(
+    model: Model,
+    tasks: readonly Task[],
+    edges: Batch['edges'],
+  ): Promise<boolean> {
+    const { clock, budget } = this.#deps;
+    const results = tasks.map((task) => ({ task, records: [] as Examined[] }));
+    for (const { entry } of edges) {
+      const record = examine(model, { query: { filter: everything, order: [] } }, entry);
+      await mapInSlices(clock, results, ({ task, records }) => {
+        const isMatch = matchesBriefly(task.query.filter, record.row);
+        if (isMatch !== false) records.push({ ...record, isMatch });
+      });
+    }
+    // The scans may have used up the budget.
+    const open = results.flatMap(({ records }) => records.filter(({ isMatch }) => !isMatch));
+    if (open.length > 0) budget.refund(Math.max(0, lateLimits.related * open.length - budget.left));
+    if (await this.#decideRelations(model, results)) return false;
+    return results.every(({ task, records }) => {
+      const found = records.filter(({ isMatch }) => isMatch);
+      return task.addLate?.(found) ?? found.every((record) => !task.add(record));
+    });
   }
 
   /** Reads grow, so that a filter that rejects most records needs few round trips. */
@@ -221,20 +275,15 @@ export class Execution {
     const { memory } = this.#deps;
     const rows = steps.reduce((sum, { size }) => sum + size, 0);
     const maxBytes = rows > 1 ? memoryPerCall * memory.maxBytes : Infinity;
-    let heldBytes = 0;
-    const hold = (bytes: number): boolean => {
-      if (heldBytes + bytes > maxBytes || !memory.resize(bytes)) return false;
-      heldBytes += bytes;
-      return true;
-    };
+    const held = new HeldMemory(memory, maxBytes);
     try {
-      const results = await this.#examine(model, steps, { ...scope, hold });
+      const results = await this.#examine(model, steps, { ...scope, hold: held.hold });
       if (!isStop(results)) return await this.#deliver(model, results);
       if (results.stop !== 'memory' || rows <= 1) return results;
       this.#rowsPerCall = Math.ceil(rows / 4);
       return 'tooLarge';
     } finally {
-      memory.resize(-heldBytes);
+      held.release();
     }
   }
 
@@ -242,7 +291,7 @@ export class Execution {
   async #examine(
     model: Model,
     steps: readonly Step[],
-    { isRelated, report, hold }: ReadScope & { hold: (bytes: number) => boolean },
+    { isRelated, report, watch, hold }: ReadScope & { hold: (bytes: number) => boolean },
   ): Promise<readonly StepResult[] | Stop> {
     const { reads, budget, clock } = this.#deps;
     const omitValues = steps.every(({ task }) => task.keyWeight !== undefined);
@@ -254,6 +303,7 @@ export class Execution {
       omitValues,
       meter,
       asked: report.replicas,
+      watch,
     });
     if (isStop(batches)) return batches;
     const results: StepResult[] = [];
@@ -391,58 +441,19 @@ export class Execution {
       const next = () => (isTooWide() ? [] : task.next());
       const stop = await this.run(target, [{ ...task, firstSize, next }], true);
       if (stop) return stop;
+      this.#deps.budget.refund(countOf(task.scans));
       if (task.next().length > 0 || ids.size > maxIds) return query;
       replacements.set(related, withIds(own, [...ids]));
     }
     return { ...query, filter: replaceRelations(query.filter, replacements) };
   }
-
-  /** The queries that run together differ only in their parent, so they share a report. */
-  #reportOf(model: Model, { query, plan, order, implied }: Planned): PlanReport {
-    const names = plan.scans.flatMap(({ source }) => (source.kind === 'index' ? source.index : []));
-    const index = [...new Set(names)].join(', ') || undefined;
-    const isCovered =
-      plan.ordering === orderings.complete && plan.scans.every((one) => one.isExact);
-    const isFullScan = plan.narrowing === 0 && (order === 'ignored' || !isCovered);
-    const id = `${model.name} ${index} ${isFullScan}`;
-    const known = this.#reports.get(id);
-    if (known) return known;
-    const advice = implied
-      ? adviseOwnerIndex(model, { query, plan, order }, implied)
-      : !isCovered && adviseIndex(model, query, order);
-    const report = {
-      model: model.name,
-      index,
-      isFullScan,
-      examined: 0,
-      replicas: new Set<string>(),
-      ...(advice && { advice }),
-    };
-    this.#reports.set(id, report);
-    this.#deps.report(report);
-    return report;
-  }
 }
 
-/** Returns a task that reads all its scans to their end. A record that two of them list is passed twice. */
-export function forEachMatch(
-  planned: Planned,
-  use: (row: Row) => Stop | undefined,
-): Task & { scans: readonly OpenScan[] } {
-  const scans = planned.plan.scans.map((scan) => new OpenScan(scan));
-  return {
-    ...planned,
-    scans,
-    next: () => scans.filter(({ isDone }) => !isDone),
-    add: ({ row }) => use(row),
-  };
-}
-
-export function countOf(scans: readonly OpenScan[]): number {
-  return scans.reduce((sum, { count }) => sum + count, 0);
-}
-
-function examine({ shape }: Model, { keyWeight, query }: Task, entry: Entry): Examined {
+function examine(
+  { shape }: Model,
+  { keyWeight, query }: Pick<Task, 'keyWeight' | 'query'>,
+  entry: Entry,
+): Examined {
   const row = keyWeight === undefined ? toRow(shape, entry) : { id: entry.key, values: {} };
   const bytes = entryBytes + 2 * valueBytes(entry.cell) + decodedBytes(row.values);
   const isMatch = keyWeight !== undefined || matchesBriefly(query.filter, row);

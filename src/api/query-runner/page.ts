@@ -7,7 +7,7 @@ import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import { shownBytesOf } from '../../data/service/records/shown-size.ts';
 import type { Entry, Page } from '../../data/service/store.ts';
 import { digestOf, type Position, type QueryCursors } from './cursors.ts';
-import { countOf, type Examined, type Planned, type Task } from './execution.ts';
+import { countOf, type Examined, type Planned, type Task } from './task.ts';
 import { OpenScan } from './scan.ts';
 import { outOfMemory, type Stop } from './stops.ts';
 
@@ -98,7 +98,7 @@ export class PageTask implements Task {
   }
 
   endBatch(scan: OpenScan, last: Examined | undefined): Stop | undefined {
-    const { order, size, held, memory } = this.#request;
+    const { order } = this.#request;
     const before = this.#progress.get(scan);
     if (last && before) {
       const lastKey = order.keyOf(last.row);
@@ -107,14 +107,29 @@ export class PageTask implements Task {
       this.#progress.set(scan, { frontier, lastKey });
     }
     this.#collector.advance(this.#frontier());
+    return this.#hold() ? undefined : outOfMemory;
+  }
+
+  has(id: string): boolean {
+    return this.#collector.has(id);
+  }
+
+  addLate(records: readonly Examined[]): boolean {
+    for (const record of records) this.add(record);
+    return records.length === 0 || (this.#collector.rearrange(this.#frontier()) && this.#hold());
+  }
+
+  /** Charges the memory of the page and its candidates. Returns false if they do not fit. */
+  #hold(): boolean {
+    const { size, held, memory } = this.#request;
     // Small records are cheaper to keep than to read again.
     if (held.bytes + this.#collector.heldBytes - this.#heldBytes > size.bytes)
       this.#collector.shed();
     const change = this.#collector.heldBytes - this.#heldBytes;
-    if (!memory.resize(change)) return outOfMemory;
+    if (!memory.resize(change)) return false;
     held.bytes += change;
     this.#heldBytes += change;
-    return undefined;
+    return true;
   }
 
   /** The records on the page of which only the sort keys were kept. */
@@ -122,15 +137,23 @@ export class PageTask implements Task {
     return this.#collector.items.filter(({ content }) => !content).map(({ id }) => id);
   }
 
-  /** Takes the records of `shedIds` that still match. One that has moved since it was sorted stays off the page. */
+  /** Takes the records of `shedIds` that still match. One that has moved off the page since it was sorted is left out. */
   restore(records: readonly Examined[]): void {
-    const { order } = this.#request;
+    const { order, start, end } = this.#request;
+    const { items, lastSkipped = start?.mark ?? [] } = this.#collector;
+    const last = this.#hasMore() === false ? undefined : items.at(-1)?.key;
     const byId = new Map(records.map((record) => [record.row.id, record]));
-    for (const item of this.#collector.items) {
+    for (const [at, item] of items.entries()) {
       const record = byId.get(item.id);
-      if (record && order.compare(order.keyOf(record.row), item.key) === 0)
-        item.content = record.entry;
+      if (!record) continue;
+      const key = order.keyOf(record.row);
+      const isBeforeEnd = last
+        ? order.compare(key, last) <= 0
+        : !end || order.isBeforeEnd(key, end.mark);
+      if (isBeforeEnd && order.compare(key, lastSkipped) > 0)
+        items[at] = { ...item, key, content: record.entry };
     }
+    items.sort((a, b) => order.compare(a.key, b.key));
   }
 
   /** Returns undefined if the page is incomplete and cannot end early. */

@@ -23,8 +23,10 @@ import type {
   ClientReceipt,
   ConsistencyOptions,
   Entry,
+  FindEachResult,
   Page,
   RangeResult,
+  RequestArguments,
   ResponseSizeMeter,
   Store,
   StoreResult,
@@ -38,6 +40,7 @@ import {
   type IndexUnavailable,
   type Stop,
 } from './stops.ts';
+import type { ScanWatch } from '../../data/service/read/watch/scan-watch.ts';
 
 export interface ReadDeps {
   readonly store: Store;
@@ -63,10 +66,14 @@ export interface ReadContext {
   readonly isRelated: boolean;
   /** True for a count, which needs only keys. */
   readonly omitValues: boolean;
+  /** Set for keys that may be hidden, and that a scan has covered. They are read afresh, and add no receipt. */
+  readonly isRereading?: true | undefined;
   /** Counts the bytes that these reads hold. See `meterOf`. */
   readonly meter?: ResponseSizeMeter;
   /** Collects the IDs of the replicas that these reads ask. */
   readonly asked?: Set<string>;
+  /** Set if records can move within the scans, or between them. */
+  readonly watch?: ScanWatch | undefined;
 }
 
 /** A callback can end a store call only by throwing. This carries its reason through the store, back to `read`. */
@@ -154,6 +161,11 @@ export class QueryReads {
     return results;
   }
 
+  /** Returns the keys that may have moved past the watched scans, or undefined if these must start again. */
+  changedKeys(watch: ScanWatch): Promise<readonly string[] | undefined> {
+    return watch.changedKeys(this.#times.deadlineMs);
+  }
+
   /** Returns the receipt and session of all reads. If there was none, an empty one checks the options and gives both. */
   async finish(model: Model): Promise<StoreResult | Stop> {
     const context = { model, isRelated: false, omitValues: false };
@@ -179,13 +191,9 @@ export class QueryReads {
     const { store } = this.#deps;
     const keyspace = context.model.name;
     const call = this.#callFor(context);
-    const shared = { keyspace, index, ...this.#scanFlagsFor(context) };
+    const flags = { ...this.#scanFlagsFor(context), watch: context.watch };
     try {
-      if (queries.length === 1)
-        return [
-          this.#record(await store.scan(call, { kind: 'find', ...shared, ...queries[0] }), context),
-        ];
-      const result = await store.scan(call, { kind: 'findEach', ...shared, queries });
+      const result = await findPages(store, call, { keyspace, index, ...flags, queries });
       this.#latest = result;
       this.#addReceipts(
         result.pages.map(({ receipt }) => receipt),
@@ -284,7 +292,7 @@ export class QueryReads {
     return results.map(({ entry }) => entry);
   }
 
-  #callFor({ model, isRelated, meter }: ReadContext): Call {
+  #callFor({ model, isRelated, meter, isRereading }: ReadContext): Call {
     const base = this.#call;
     if (base.isAbandoned?.()) throw abandonedError();
     const { startMs, deadlineMs } = this.#times;
@@ -295,6 +303,7 @@ export class QueryReads {
       ...base,
       options: { ...options, session: this.#latest.session },
       responseSize: meter,
+      refusesStale: isRereading ?? base.refusesStale,
       bypassesCache: this.#rows >= maxCachedRows || base.bypassesCache,
     };
     return options.timeoutMs === undefined ? call : withTimeLeft(call, leftMs);
@@ -315,7 +324,8 @@ export class QueryReads {
   }
 
   /** The result has the weakest level of its reads, which can differ if each model is read at its default. */
-  #addReceipts(more: readonly ClientReceipt[], { asked }: ReadContext): void {
+  #addReceipts(more: readonly ClientReceipt[], { asked, isRereading }: ReadContext): void {
+    if (isRereading) return;
     for (const { replicas } of more)
       for (const { replica, status } of replicas) if (status !== 'NOT_ASKED') asked?.add(replica);
     const all = this.#receipt ? [this.#receipt, ...more] : more;
@@ -324,6 +334,36 @@ export class QueryReads {
     const overlapping = all.every((receipt) => receipt.overlapping);
     this.#receipt =
       all.length === 1 ? weakest : { ...combineReceipts(all), level: weakest.level, overlapping };
+  }
+}
+
+/** Like `findEach`, but sends a single query as a `find`, which costs less. */
+export async function findPages(
+  store: Store,
+  call: Call,
+  { queries, ...shared }: RequestArguments<'findEach'>,
+): Promise<FindEachResult> {
+  if (queries.length !== 1) return store.scan(call, { kind: 'findEach', ...shared, queries });
+  return new OnePage(await store.scan(call, { kind: 'find', ...shared, ...queries[0] }));
+}
+
+export function onlyPageOf(result: FindEachResult): RangeResult {
+  if (result instanceof OnePage) return result.pages[0];
+  const [page] = result.pages;
+  if (!page) throw new Error('a query has no page');
+  return { ...page, session: result.session };
+}
+
+/** Keeps the session lazy. */
+class OnePage implements FindEachResult {
+  readonly pages: readonly [RangeResult];
+
+  constructor(page: RangeResult) {
+    this.pages = [page];
+  }
+
+  get session(): string {
+    return this.pages[0].session;
   }
 }
 

@@ -1,5 +1,4 @@
 import { countEntries } from '../../data/service/records/shown-size.ts';
-import { StoreError } from '../../base/errors.ts';
 import { collationAt, type IndexInput } from '../../replication/indexing/definition.ts';
 import { keyspaceFor } from '../../data/models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
@@ -15,14 +14,17 @@ import type { Call, RangeResult } from '../../data/service/store.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
 import { ScanBudget } from './budget.ts';
 import { QueryCursors } from './cursors.ts';
-import { Execution, type Planned, type PlanReport } from './execution.ts';
+import { Execution } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
 import { readableOf } from './readable.ts';
 import { QueryReads, type QueryFlags } from './reads.ts';
 import { toRow } from './rows.ts';
-import { isStop, outOfRecords, type Exhausted, type IndexUnavailable, type Stop } from './stops.ts';
+import { isExhausted, isStop, outOfRecords, type Stop } from './stops.ts';
 import type { QueryRunnerDeps, Run } from './run.ts';
 import { readSummaries, type SummaryResult } from './summaries.ts';
+import { PlanReports, type PlanReport } from './plan-reports.ts';
+import { Retries } from './retries.ts';
+import type { Planned } from './task.ts';
 
 /**
  * Runs typed queries over the caller's store. The queries of one call must have the same model and order. They are read
@@ -76,9 +78,9 @@ interface Operation {
   readonly plans: PlanReport[];
 }
 
-/** Runs `work`, and runs it again without each index that turns out to be unavailable. Throws LIMIT_EXCEEDED. */
+/** Runs `work`, and runs it again after each stop that another attempt may avoid. Throws LIMIT_EXCEEDED. */
 async function attempt<Result>(
-  { deps, budget, plans }: Operation,
+  { deps, budget: shared, plans }: Operation,
   queries: readonly Query[],
   { call, flags }: { call: Call; flags: QueryFlags },
   work: (run: Run) => Promise<readonly Result[] | Stop>,
@@ -89,13 +91,12 @@ async function attempt<Result>(
   const model = models.get(first.model);
   if (!model) throw new Error(`there is no model ${first.model}`);
   authorize(deps, model, first.filter);
+  const budget = shared.forField();
   const reads = new QueryReads(deps, budget, call, flags);
-  const unavailable: IndexUnavailable[] = [];
+  const [retries, reports] = [new Retries(), new PlanReports(plans)];
   const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
-    usableIndexes(of, stored).filter(({ name }) =>
-      unavailable.every((one) => one.model !== of.name || one.index !== name),
-    );
+    usableIndexes(of, stored).filter(({ name }) => retries.allows(of, name));
   const stored = await storedOf(model);
   for (;;) {
     const indexes = usable(model, stored);
@@ -110,23 +111,15 @@ async function attempt<Result>(
       readableOf: caller.role === 'USER' ? (of) => readableOf(store, call, of) : undefined,
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
-      report: (plan) => plans.push(plan),
+      reports,
+      restarts: retries.restarts,
     });
     try {
-      const outcome = await work({
-        deps,
-        budget,
-        memory,
-        model,
-        reads,
-        execution,
-        stored,
-        indexes,
-      });
+      const run = { deps, budget, memory, model, reads, execution, stored, indexes };
+      const outcome = await work(run);
       if (!isStop(outcome)) return outcome;
-      if (outcome.stop !== 'index')
-        throw limitError({ ...deps, memory }, model, outcome, unavailable);
-      unavailable.push(outcome);
+      const error = retries.after(outcome, run);
+      if (error) throw error;
     } finally {
       memory.release();
     }
@@ -180,7 +173,7 @@ async function readPages(
     stop = await execution.run(model, tasks);
   }
   // After any other stop, the pages may be able to end early.
-  if (stop?.stop === 'index') return stop;
+  if (stop && !isExhausted(stop)) return stop;
   for (const task of tasks) {
     const { shedIds } = task;
     if (shedIds.length === 0) continue;
@@ -238,34 +231,4 @@ async function toPageRequest(
     memory,
     held: { bytes: 0 },
   };
-}
-
-/** The message has no counts, because a USER may see it. */
-function limitError(
-  { maxScannedRecords, memory }: QueryRunnerDeps & Pick<Run, 'memory'>,
-  { name }: Model,
-  { stop: resource, advice, missingIndex }: Exhausted,
-  unavailable: readonly IndexUnavailable[],
-): StoreError {
-  const limit = resource === 'records' ? maxScannedRecords : memory.maxBytes;
-  const excess =
-    resource === 'records'
-      ? `would examine too many records (limit ${limit} for one operation)`
-      : `would hold too much data (limit ${limit} bytes)`;
-  const remedies = [
-    ...unavailable.map(({ model, index }) => `Index "${index}" of ${model} is not available now.`),
-    ...(advice ? [advice] : []),
-  ];
-  if (remedies.length === 0 && !missingIndex)
-    remedies.push(
-      'Fewer records must match. Add a condition on an indexed field, or split the query into ranges.',
-    );
-  const problem = [`The query of ${name} ${excess}.`, ...remedies].join(' ');
-  const addition = missingIndex ? ` Add ${missingIndex.directive} to ${missingIndex.model}.` : '';
-  return new StoreError('LIMIT_EXCEEDED', problem + addition, {
-    ...(missingIndex && { problem, missingIndex }),
-    keyspace: name,
-    limit,
-    retryable: unavailable.length > 0,
-  });
 }

@@ -1,7 +1,12 @@
-/** The reasons why a query stops without a result. Each step returns them, and only `runner.ts` makes one an error. */
+/** The reasons why a query stops without a result. Each step returns them, and only `retries.ts` makes one an error. */
 import { repeatInSlices, type SliceClock } from '../../base/runtime/time-slices.ts';
 
-export type Stop = Exhausted | IndexUnavailable;
+export type Stop = Exhausted | IndexUnavailable | Gap;
+
+export interface IndexName {
+  readonly model: string;
+  readonly index: string;
+}
 
 /** Ends the reads of a field. It becomes a short page or LIMIT_EXCEEDED. */
 export interface Exhausted {
@@ -10,13 +15,18 @@ export interface Exhausted {
   readonly advice?: string;
   /** The `@index` directive that would help, and the model to add it to. */
   readonly missingIndex?: { readonly model: string; readonly directive: string };
+  /** An index of the plan, without which the query may need fewer records. */
+  readonly avoidable?: IndexName | undefined;
 }
 
 /** An index that cannot be read now. The query starts again without it. */
-export interface IndexUnavailable {
+export interface IndexUnavailable extends IndexName {
   readonly stop: 'index';
-  readonly model: string;
-  readonly index: string;
+}
+
+/** Records may have moved past a scan of this index, and the change logs cannot say which. The query starts again. */
+export interface Gap extends IndexName {
+  readonly stop: 'gap';
 }
 
 export const outOfRecords: Exhausted = { stop: 'records' };
@@ -24,6 +34,10 @@ export const outOfMemory: Exhausted = { stop: 'memory' };
 
 export function isStop(outcome: object | undefined): outcome is Stop {
   return outcome !== undefined && 'stop' in outcome;
+}
+
+export function isExhausted(stop: Stop): stop is Exhausted {
+  return stop.stop === 'records' || stop.stop === 'memory';
 }
 
 /** Like `mapInSlices`, but ends at the first stop, and returns that. */

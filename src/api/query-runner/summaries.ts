@@ -4,7 +4,7 @@ import { Summarizer } from '../../data/queries/summarizer.ts';
 import { detached } from '../../base/runtime/detached.ts';
 import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import type { StoreResult } from '../../data/service/store.ts';
-import { forEachMatch, type Planned, type Task } from './execution.ts';
+import { forEachMatch, type Planned, type Task } from './task.ts';
 import { isStop, outOfMemory, outOfRecords, type Stop } from './stops.ts';
 import type { Run } from './run.ts';
 

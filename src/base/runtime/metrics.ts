@@ -116,6 +116,11 @@ function readCacheMetrics(counter: Instruments['counter'], registry: Registry) {
   );
   return {
     readCacheSizes,
+    scanChecks: counter(
+      'quorate_scan_checks_total',
+      'Checks for records that moved while a query scanned an index, by result: unchanged, changed or restarted',
+      ['result'],
+    ),
     readCacheLookups: counter(
       'quorate_read_cache_lookups_total',
       'Keys and pages that were looked up in the read cache, by result: validated, hit (within a staleness bound), shared, miss, declined or paused',

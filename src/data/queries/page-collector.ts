@@ -30,6 +30,8 @@ export interface PageSize {
   readonly bytes: number;
 }
 
+const maxSkipped = 50;
+
 /**
  * Builds a page from matches that arrive in any order, and keeps only those that can still be on it. This is the ordered
  * union if the frontier advances with the scans, and a top-k sort if it moves only at their end.
@@ -38,10 +40,15 @@ export class PageCollector<Item extends Sortable<unknown>> {
   /** The start of the page, which is final. */
   readonly items: Item[] = [];
   readonly #order: SortOrder;
+  readonly #limit: number;
   readonly #maxPageBytes: number;
   /** Two scans can both list a record, and one scan can meet it again after it has moved. */
   readonly #ids = new Set<string>();
   #pending: Item[] = [];
+  /** The last items that the offset has passed. A late match pushes one onto the page. */
+  readonly #skipped: Item[] = [];
+  /** The key of the skipped item before those. */
+  #forgottenUpTo: SortKey | undefined;
   #toSkip: number;
   #toTake: number;
   #pageBytes = 0;
@@ -50,7 +57,7 @@ export class PageCollector<Item extends Sortable<unknown>> {
   constructor(order: SortOrder, { offset, limit, bytes }: PageSize) {
     this.#order = order;
     this.#toSkip = offset;
-    this.#toTake = limit;
+    this.#toTake = this.#limit = limit;
     this.#maxPageBytes = bytes;
   }
 
@@ -75,6 +82,26 @@ export class PageCollector<Item extends Sortable<unknown>> {
   /** The key at which the page would end if no more matches arrived. Undefined if there are too few to fill it. */
   get lastCandidate(): SortKey | undefined {
     return this.#pending[this.missing - 1]?.key;
+  }
+
+  /** The key after which the page starts, if it has an offset. */
+  get lastSkipped(): SortKey | undefined {
+    return this.#skipped.at(-1)?.key;
+  }
+
+  has(id: string): boolean {
+    return this.#ids.has(id);
+  }
+
+  /** Like `advance`, after matches were added behind the frontier. Returns false if too many precede the page. */
+  rearrange(frontier: SortKey | undefined): boolean {
+    const floor = this.#forgottenUpTo;
+    this.#toSkip += this.#skipped.length;
+    this.#pending.push(...this.#skipped.splice(0), ...this.items.splice(0));
+    [this.#toTake, this.#pageBytes] = [this.#limit, 0];
+    this.advance(frontier);
+    // The page must start after a skipped item whose place is known.
+    return !floor || this.#order.compare(this.lastSkipped ?? [], floor) > 0;
   }
 
   add(item: Item): void {
@@ -108,17 +135,24 @@ export class PageCollector<Item extends Sortable<unknown>> {
     for (const [at, item] of this.#pending.entries()) {
       if (at >= this.#toSkip && pageBytes < this.#maxPageBytes) {
         pageBytes += item.bytes;
-      } else if (item.content !== undefined) {
-        item.content = undefined;
-        this.#heldBytes -= item.contentBytes;
+      } else {
+        this.#shed(item);
       }
     }
+    for (const item of this.#skipped) this.#shed(item);
+  }
+
+  #shed(item: Item): void {
+    if (item.content !== undefined) this.#heldBytes -= item.contentBytes;
+    item.content = undefined;
   }
 
   #pass(item: Item): void {
     if (this.#toSkip > 0) {
       this.#toSkip -= 1;
-      this.#heldBytes += memberBytes(item.id) - memoryOf(item);
+      const oldest = this.#skipped.push(item) > maxSkipped ? this.#skipped.shift() : undefined;
+      if (oldest) this.#heldBytes += memberBytes(oldest.id) - memoryOf(oldest);
+      this.#forgottenUpTo = oldest?.key ?? this.#forgottenUpTo;
       return;
     }
     this.items.push(item);

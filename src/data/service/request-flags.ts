@@ -1,4 +1,5 @@
 /** The arguments that layers add to a request, and that no client sets. `store.ts` lists the kinds that take each. */
+import type { ScanWatch } from './read/watch/scan-watch.ts';
 
 export interface ValueFlags {
   /** True if the client selected no values. They are then discarded early and do not count toward the response size. */
@@ -30,6 +31,13 @@ export interface ScanFlags extends ValueFlags {
   readonly onScanned?: ((rows: number) => void) | undefined;
 }
 
+export interface IndexFlags extends ScanFlags {
+  /** Set by a typed query whose records can move within the index. */
+  readonly watch?: ScanWatch | undefined;
+  /** If set, the index is not scanned. The page has all matches among these keys, of which there must be at least one. */
+  readonly among?: readonly string[] | undefined;
+}
+
 export interface FeedFlags {
   /**
    * Set by the change feed, which names a quorum or ALL. The read finishes the committed transactions that it meets, so
@@ -46,6 +54,6 @@ export interface WriteFlags {
 export type RequestFlag = keyof (KeyReadFlags &
   RetryFlags &
   LookupFlags &
-  ScanFlags &
+  IndexFlags &
   FeedFlags &
   WriteFlags);

@@ -32,6 +32,7 @@ import type { RecordWrite } from './records/record-write.ts';
 import type { WriteContent } from './transactions/transaction-api.ts';
 import type {
   FeedFlags,
+  IndexFlags,
   KeyReadFlags,
   LookupFlags,
   RequestFlag,
@@ -400,9 +401,9 @@ interface Reads {
 interface Scans {
   range: Operation<RangeArguments & ScanFlags & FeedFlags, RangeResult>;
   /** Throws BAD_USER_INPUT for an unknown index, INDEX_BUILDING, and the errors of `range`. */
-  find: Operation<FindArguments & ScanFlags & FeedFlags, RangeResult>;
+  find: Operation<FindArguments & IndexFlags & FeedFlags, RangeResult>;
   /** Runs several queries of one index under one deadline. It fails if any of them does. */
-  findEach: Operation<FindEachArguments & ScanFlags, FindEachResult>;
+  findEach: Operation<FindEachArguments & IndexFlags, FindEachResult>;
   /** Lists the keys that have unreconciled concurrent values. */
   conflicts: Operation<ConflictsArguments & ValueFlags, RangeResult>;
 }

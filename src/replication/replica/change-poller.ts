@@ -30,6 +30,15 @@ export interface PollRequest {
   readonly limit: number;
   /** The maximum total size of the cells. Further changes have none. */
   readonly bytes: number;
+  /** If set, a key is reported once and without its cell, and need not be unless it has an index entry in this part. */
+  readonly listedIn?: IndexPart | undefined;
+}
+
+export interface IndexPart {
+  /** The starts and ends of disjoint, half-open ranges of positions, in order. */
+  readonly bounds: readonly string[];
+  /** With more keys than this, the changes count as unknown. */
+  readonly maxKeys: number;
 }
 
 export interface PolledChange {

@@ -54,7 +54,7 @@ export function changeSource(process: Process, server: Server, link: Link): Chan
 
 /** Mirrors the statement `pollChanges`. */
 export function pollLog(
-  { replica: { incarnation }, log }: Server,
+  { replica: { incarnation, termsOf }, log }: Server,
   request: PollRequest,
 ): PollResult {
   const { after } = request;
@@ -63,7 +63,7 @@ export function pollLog(
     endOf(after.seen) <= log.nextId &&
     log.trimmed <= firstUnseen(after.seen);
   const unseen = continues ? log.rows.filter(({ xid }) => !isIn(after.seen, xid)) : undefined;
-  return toPollResult(unseen, { incarnation, seen: log.snapshot() }, request);
+  return toPollResult(unseen, { incarnation, seen: log.snapshot() }, request, termsOf);
 }
 
 interface SessionDeps {

@@ -247,8 +247,15 @@ export class MemoryReplica implements Replica {
     const { after } = request;
     const continues = after?.incarnation === incarnation && Number(after.seen) <= changes.length;
     const unseen = continues ? changes.slice(Number(after.seen)) : undefined;
-    return toPollResult(unseen, { incarnation, seen: String(changes.length) }, request);
+    return toPollResult(
+      unseen,
+      { incarnation, seen: String(changes.length) },
+      request,
+      this.termsOf,
+    );
   }
+
+  readonly termsOf = (ref: CellRef): readonly string[] => this.#rows.get(refName(ref))?.terms ?? [];
 
   async readIndexes(keyspace: StoredKeyspace): Promise<IndexState> {
     return this.#indexes.stateOf(keyspace);

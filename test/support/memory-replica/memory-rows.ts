@@ -23,6 +23,7 @@ import {
   type Trimming,
 } from '../../../src/replication/replica/replica.ts';
 import { forReading } from '../../../src/replication/causality/trimmed-cell.ts';
+import { positionOf } from '../../../src/replication/indexing/terms.ts';
 
 export interface MemoryRow {
   readonly ref: CellRef;
@@ -72,7 +73,8 @@ export function changesOf(changes: readonly MemoryChange[], ref: CellRef): reado
 export function toPollResult(
   unseen: readonly MemoryChange[] | undefined,
   position: ChangePosition,
-  { tenant, keyspaces, limit, bytes: maxBytes }: PollRequest,
+  { tenant, keyspaces, limit, bytes: maxBytes, listedIn }: PollRequest,
+  termsOf: (ref: CellRef) => readonly string[],
 ): PollResult {
   const scanned = Math.min(unseen?.length ?? 0, limit + 1);
   if (!unseen || scanned > limit) return { position, changes: undefined, scanned };
@@ -84,7 +86,14 @@ export function toPollResult(
     if (keyspace.needsCells) bytes += Buffer.byteLength(encodeCell(cell).siblings);
     return [{ storageName, key, ...(keyspace.needsCells && bytes <= maxBytes && { cell }) }];
   });
-  return { position, changes, scanned };
+  if (!listedIn) return { position, changes, scanned };
+  const isListed = (at: string): boolean =>
+    listedIn.bounds.filter((bound) => compareKeys(bound, at) <= 0).length % 2 === 1;
+  const listed = [...new Map(changes.map((change) => [change.key, change])).values()].filter(
+    ({ storageName, key }) =>
+      termsOf({ tenant, storageName, key }).some((term) => isListed(positionOf(term, key))),
+  );
+  return { position, changes: listed.length > listedIn.maxKeys ? undefined : listed, scanned };
 }
 
 /** Returns `cell` with the row's stored outcomes, which a blind write must preserve. */

@@ -19,11 +19,11 @@ import {
 import { skippedTerm, termAt } from '../../../replication/indexing/terms.ts';
 import { prefixBounds } from '../../../replication/placement/key-bounds.ts';
 import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
-import { asFresh } from '../cache/bound.ts';
+import { asFresh, freshPlan } from '../cache/bound.ts';
 import { readCachedPage, scannedRange, withBoundForSession } from '../cache/cached-pages.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
-import type { ScanFlags } from '../request-flags.ts';
+import type { IndexFlags } from '../request-flags.ts';
 import { currentVersion, shouldOmitValues, toEntry, withoutValues } from '../entry.ts';
 import type {
   IndexQuery,
@@ -69,6 +69,7 @@ import type {
   RangeResult,
   RequestArguments,
   ResponseSizeMeter,
+  ReadHorizon,
 } from '../store.ts';
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
 import { type Reader, type ReadOptions, mayTrim } from './reader.ts';
@@ -77,6 +78,10 @@ import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { forReading } from '../../../replication/causality/trimmed-cell.ts';
 import { SharedCalls } from '../../../replication/coordinator/find/shared-calls.ts';
+import type { EntryRead } from './entry-read.ts';
+import { PageOrder } from '../../../replication/coordinator/range/range-order.ts';
+import { combineReceipts } from '../../../replication/coordinator/receipt.ts';
+import type { Demands } from './watch/scan-watch.ts';
 
 export interface FindDeps {
   readonly coordinator: Deps;
@@ -168,18 +173,31 @@ interface IndexRead {
   readonly readOptions: ReadOptions & ResolvedLevel;
   /** Reads the session's keys that have a prefix, once. Undefined at a level that ignores the session. */
   readonly knownCells: ((keyPrefix: string) => Promise<KnownCells | undefined>) | undefined;
-  readonly flags: ScanFlags;
+  /** The keys of `flags.among`. */
+  readonly among?: readonly EntryRead[];
+  readonly flags: IndexFlags;
   readonly calls?: SharedCalls | undefined;
 }
 
 async function startIndexRead(
   deps: FindDeps,
   scope: RequestScope,
-  args: IndexRef & ScanFlags,
+  args: IndexRef & IndexFlags,
 ): Promise<IndexRead> {
   const { keyspace, resolved, session } = scope;
   const index = await resolveIndex(deps, scope, args.index);
   const readOptions = { ...resolved, session };
+  if (args.among) {
+    const reads = await deps.reader.readMany({ keyspace, keys: args.among }, { readOptions });
+    return {
+      keyspace,
+      index,
+      readOptions,
+      knownCells: undefined,
+      among: [...reads.values()],
+      flags: args,
+    };
+  }
   if (resolved.level.floor === 'none')
     return { keyspace, index, readOptions, knownCells: undefined, flags: args };
   const readings = new Map<string, Promise<KnownCells | undefined>>();
@@ -228,7 +246,7 @@ async function readQuery(
 function entriesOf(
   clock: Clock,
   keyspace: Keyspace,
-  { page, reverse }: { page: FoundPage; reverse: boolean },
+  { page, reverse }: { page: IndexPage; reverse: boolean },
 ) {
   const nowMs = clock.nowMs();
   const rows = reverse ? page.rows.toReversed() : page.rows;
@@ -239,7 +257,7 @@ function entriesOf(
 }
 
 /** If rows have expired, the page may have no edge to continue from. */
-function scannedUpTo({ rows, more, upTo }: FoundPage, edges: number): string | undefined {
+function scannedUpTo({ rows, more, upTo }: IndexPage, edges: number): string | undefined {
   const hasLostRows = more && edges < rows.length;
   return upTo ?? (hasLostRows ? rows.at(-1)?.position : undefined);
 }
@@ -256,7 +274,11 @@ function stillMatches(selection: Selection, entry: Entry, query: IndexQuery): bo
   return !mayExpire || placeEntry(selection, entry, query) !== undefined;
 }
 
-function placeEntry(selection: Selection, entry: Entry, query: IndexQuery): string | undefined {
+export function placeEntry(
+  selection: Selection,
+  entry: Entry,
+  query: IndexQuery,
+): string | undefined {
   if (!query.ignoresSiblings || entry.live.length < 2) return entryPosition(selection, entry);
   const current = currentVersion(entry);
   return entryPosition(selection, { ...entry, live: current ? [current] : entry.live.slice(0, 1) });
@@ -303,10 +325,10 @@ async function resolveIndex(
 
 async function readPage(
   deps: FindDeps,
-  { keyspace, readOptions, knownCells, calls }: IndexRead,
+  { keyspace, readOptions, knownCells, among, flags, calls }: IndexRead,
   selection: Selection,
   args: IndexQuery,
-): Promise<FoundPage> {
+): Promise<IndexPage> {
   const { limit, reverse } = checkPage(args.first, args.last);
   const keyPrefix = keyPrefixOf(keyspace, selection.index, args);
   const narrowed = boundsOfKeyPrefix(selection, { equal: args.equal, keyPrefix });
@@ -319,12 +341,60 @@ async function readPage(
       args,
     );
   const scan = { limit, reverse, bounds, keyPrefix, positionOf, calls };
-  const read = (options: ReadOptions, known?: KnownCells): Promise<FoundPage> =>
-    readIndex(deps, { keyspace, selection }, { ...scan, known }, options);
+  if (among) return pageAmong(clock, among, scan);
   const { from, to } = selection.exact ?? selection;
   const { merges, isLww } = policies[keyspace.conflicts];
   const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
   const known = knownCells && (await knownCells(keyPrefix));
+  const variant = `${from}\0${to}\0${keyPrefix}${placement}`;
+  const read = (demands?: Demands): Promise<FoundPage> => {
+    const options = demands ? reflecting(readOptions, demands.sinceMs) : readOptions;
+    const own = { ...scan, known, witnesses: demands?.witnesses };
+    return readForSession(deps, { keyspace, selection, variant }, own, options);
+  };
+  if (!flags.watch) return read();
+  const plan = readOptions.bound
+    ? freshPlan(readOptions.plan, readOptions.bound)
+    : readOptions.plan;
+  const { sinceMs } = horizonOf(readOptions);
+  return flags.watch.read(deps, {
+    keyspace,
+    selection,
+    keyPrefix,
+    bounds,
+    reverse,
+    plan,
+    sinceMs,
+    known,
+    read,
+  });
+}
+
+function horizonOf({ reuse, plan: { startMs } }: ReadOptions): ReadHorizon {
+  return reuse?.horizon ?? { startMs, sinceMs: startMs };
+}
+
+/** Returns the options for a page that is no older than this time, and advances the query's horizon to it. */
+function reflecting(options: ReadOptions, sinceMs: number): ReadOptions {
+  const { reuse, bound } = options;
+  const horizon = horizonOf(options);
+  horizon.sinceMs = Math.max(horizon.sinceMs, sinceMs);
+  return {
+    ...options,
+    reuse: reuse && { ...reuse, horizon },
+    bound: bound && { ...bound, maxAgeMs: undefined },
+  };
+}
+
+/** Takes the page from the cache if it reflects the session's keys. */
+async function readForSession(
+  deps: FindDeps,
+  target: IndexSelection & { readonly variant: string },
+  scan: IndexScan,
+  readOptions: ReadOptions,
+): Promise<FoundPage> {
+  const { keyspace, selection, variant } = target;
+  const { limit, reverse, bounds, keyPrefix, positionOf, known, witnesses } = scan;
   const page = await readCachedPage(deps, {
     limit,
     reverse,
@@ -333,15 +403,30 @@ async function readPage(
     bounds,
     index: selection.index,
     keyBounds: prefixBounds(keyPrefix),
-    variant: `${from}\0${to}\0${keyPrefix}${placement}`,
+    variant: witnesses ? `${variant}\0\0${witnesses.toSorted().join()}` : variant,
     keepsPlace: ({ key, position }, cell) => positionOf(key, cell) === position,
-    read,
+    read: (options) => readIndex(deps, target, { ...scan, known: undefined }, options),
   });
   if (!known) return page;
-  const checks = reflectsEach(clock, page, { ...scan, known });
+  const checks = reflectsEach(deps.coordinator.clock, page, scan);
   if (!(checks instanceof Promise ? await checks : checks).includes(false)) return page;
-  const covered = await read(withBoundForSession(readOptions), known);
+  const covered = await readIndex(deps, target, scan, withBoundForSession(readOptions));
   return readOptions.bound ? asFresh(covered) : covered;
+}
+
+async function pageAmong(
+  clock: Clock,
+  reads: readonly EntryRead[],
+  { bounds, reverse, keyPrefix, positionOf }: IndexScan,
+): Promise<IndexPage> {
+  const placed = await mapWithPauses(clock, reads, ({ entry: { key, cell } }) => {
+    const position = key.startsWith(keyPrefix) ? positionOf(key, cell) : undefined;
+    return position !== undefined && contains(bounds, position) ? [{ key, cell, position }] : [];
+  });
+  const order = new PageOrder(reverse);
+  const rows = placed.flat().sort((a, b) => order.compare(a.position, b.position));
+  const receipt = combineReceipts(reads.map((read) => read.receipt));
+  return { rows, more: false, foreignRows: 0, receipt };
 }
 
 interface IndexSelection {
@@ -349,10 +434,11 @@ interface IndexSelection {
   readonly selection: Selection;
 }
 
+type IndexPage = Omit<FoundPage, 'listing'>;
 type KnownCells = ReadonlyMap<string, Cell>;
 type IndexScan = Pick<
   FindOptions,
-  'limit' | 'reverse' | 'bounds' | 'keyPrefix' | 'positionOf' | 'known' | 'calls'
+  'limit' | 'reverse' | 'bounds' | 'keyPrefix' | 'positionOf' | 'known' | 'calls' | 'witnesses'
 >;
 
 /** Reports for each of the session's keys whether a page that was read without it would be the same with it. */

@@ -24,8 +24,8 @@ export class CandidateReader {
   /** The IDs of the replicas that were found to be behind. */
   readonly stale = new Set<string>();
   readonly repaired = new Set<string>();
-  /** True if a key was read again or a transaction was looked up, so that the listings alone did not decide. */
-  hasReadMore = false;
+  /** The keys that the listings alone did not decide: they were read again, or their transaction was looked up. */
+  readonly reread = new Set<string>();
   readonly #deps: Deps;
   readonly #quorum: RangeQuorum;
   readonly #placed: PlacedRange;
@@ -61,7 +61,7 @@ export class CandidateReader {
   async read(positions: readonly string[]): Promise<ReadonlyMap<string, Cell>> {
     const cells = await this.#readStored(positions);
     if (!cells.values().some(hasPreparedWrite)) return cells;
-    this.hasReadMore = true;
+    for (const [key, cell] of cells) if (hasPreparedWrite(cell)) this.reread.add(key);
     const rows = Array.from(cells, ([key, cell]) => ({ key, cell }));
     await resolveRows(rows, this.#resolve);
     return new Map(rows.map(({ key, cell }) => [key, cell]));
@@ -88,7 +88,7 @@ export class CandidateReader {
       for (const cell of cells.values()) observeStamp(this.#deps, cell);
     const keys = [...disputed].filter((key) => !cells.has(key));
     if (keys.length === 0) return cells;
-    this.hasReadMore = true;
+    for (const key of keys) this.reread.add(key);
     const results = await readMany(this.#deps, keys.map(this.#placed.placeKey), {
       plan: this.#plan,
     });

@@ -25,6 +25,8 @@ import type { SharedCalls } from './shared-calls.ts';
 import type { FirstPage, PageQuery } from './first-pages.ts';
 import { observeStamp, unresolvedWriteIds } from '../read/read.ts';
 import { hasPreparedWrite } from '../range/resolve-intents.ts';
+import { Listers, type Listing } from './listing.ts';
+import { detached } from '../../../base/runtime/detached.ts';
 
 const parsedCharsPerMs = 200_000;
 
@@ -54,6 +56,7 @@ export interface FoundPage {
   /** The number of entries that were passed because their keys lack the prefix. */
   readonly foreignRows: number;
   readonly receipt: Receipt;
+  readonly listing: Listing;
   /** Undefined if the page ended early, or used more than the replicas' listings. */
   readonly basis?: PageBasis | undefined;
 }
@@ -106,15 +109,16 @@ async function asResult(
   if (convergence.isLww) for (const { cell } of found) observeStamp(deps, cell);
   deps.metrics.quorums.inc({ kind: 'find', verdict: 'met' });
   const basis = { replicas, others, next: others[0]?.position };
-  return { rows, more: others.length > 0, foreignRows: 0, receipt, basis };
+  const listing = { witnesses: replicas, isAtomic: true, strays: [] };
+  return { rows, more: others.length > 0, foreignRows: 0, receipt, listing, basis };
 }
 
 function merge(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
-  const { plan, selection, merges, bounds, calls } = options;
+  const { plan, selection, merges, bounds, calls, witnesses } = options;
   const scannerOf = (replica: Replica): Scanner =>
     withOverflow(calls?.scannerOf(replica) ?? replica, { selection, merges, clock: deps.clock });
   const scan = { ...placed, ...bounds, index: selection.index.id, scannerOf };
-  return new IndexMerge(deps, new RangeQuorum(scan, plan), options).page();
+  return new IndexMerge(deps, new RangeQuorum(scan, plan).confineTo(witnesses), options).page();
 }
 
 /** Maps rows with a function that parses their values. Returns a promise if it has to wait for its turn or a merge. */
@@ -145,6 +149,7 @@ class IndexMerge {
   readonly #order: PageOrder;
   readonly #fetcher: RangeFetcher;
   readonly #candidates: CandidateReader;
+  readonly #listers: Listers;
   readonly #fill: PageFill;
   readonly #rows: FoundRow[] = [];
   /** The keys that have been read. Each is evaluated once, however many positions list it. */
@@ -170,6 +175,7 @@ class IndexMerge {
       order: this.#order,
       sharedSinceMs,
     });
+    this.#listers = new Listers(this.#fetcher.sources, options.reverse);
     this.#candidates = new CandidateReader(deps, quorum, {
       plan: options.plan,
       resolve: options.resolve,
@@ -213,6 +219,7 @@ class IndexMerge {
     const wanted = Math.max(this.#options.limit + 1, this.#passed);
     const agreed = this.#passed === 0 ? this.#candidates.agreedFirstPage(wanted) : undefined;
     if (agreed) {
+      this.#listers.pass(frontier);
       const accepting = this.#acceptPage(agreed);
       if (accepting instanceof Promise) await accepting;
       this.#advanceTo(frontier);
@@ -220,12 +227,14 @@ class IndexMerge {
     }
     const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
     const batch = listed.slice(0, Math.min(wanted, decideBatchSize));
+    const isCaughtUp = batch.length === listed.length;
+    const mark = isCaughtUp ? frontier : (batch.at(-1) ?? frontier);
+    this.#listers.pass(mark);
     const unread = batch.filter((position) => this.#needsReading(keyAt(position)));
     const evaluating = this.#evaluateEach(await this.#candidates.read(unread));
     if (evaluating instanceof Promise) await evaluating;
     for (const position of batch) this.#pass(position);
-    const isCaughtUp = batch.length === listed.length;
-    this.#advanceTo(isCaughtUp ? frontier : (batch.at(-1) ?? frontier));
+    this.#advanceTo(mark);
     return isCaughtUp;
   }
 
@@ -299,6 +308,7 @@ class IndexMerge {
     const state = { sources: this.#fetcher.sources, stale, repaired, nowMs: clock.monotonicMs() };
     return {
       rows,
+      listing: this.#listers.listing(this.#quorum.conditions, this.#strays()),
       more: rows.length < sorted.length || upTo !== undefined,
       foreignRows: this.#foreignRows,
       receipt: rangeReceipt(this.#quorum, plan, state),
@@ -306,8 +316,18 @@ class IndexMerge {
     };
   }
 
+  /** An expiry can reveal another version, and so move a key without a write. */
+  #strays(): readonly string[] {
+    const strays: string[] = [];
+    for (const [key, { siblings }] of this.#evaluated) {
+      const mayReveal = siblings.length > 1 && siblings.some(({ expiresAtMs }) => expiresAtMs);
+      if (mayReveal || this.#candidates.reread.has(key)) strays.push(detached(key));
+    }
+    return strays;
+  }
+
   #basis(rows: readonly FoundRow[], next: FoundRow | undefined): PageBasis | undefined {
-    if (this.#candidates.hasReadMore || this.#options.known?.size) return undefined;
+    if (this.#candidates.reread.size > 0 || this.#options.known?.size) return undefined;
     for (const { key } of rows) this.#evaluated.delete(key);
     const others = Array.from(this.#evaluated, ([key, cell]) => ({ key, cell }));
     return { replicas: respondersOf(this.#fetcher.sources), others, next: next?.position };

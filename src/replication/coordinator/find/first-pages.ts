@@ -28,6 +28,8 @@ export interface PageQuery extends RangeOptions {
   readonly bounds: { readonly from: string; readonly to: string };
   /** Keeps the query's latest page, whichever replica or read it came from. */
   readonly pages?: SharedPages;
+  /** The quorum that must list the page. Default: any. */
+  readonly witnesses?: readonly string[] | undefined;
 }
 
 /** A page of index entries that a quorum has listed alike. */
@@ -50,10 +52,11 @@ export async function readFirstPages(
   queries: Queries,
   sharedSinceMs: number,
 ): Promise<readonly (FirstPage | undefined)[]> {
-  const [{ plan, limit, reverse, trims, selection }] = queries;
+  const [{ plan, limit, reverse, trims, selection, witnesses }] = queries;
   const received: (readonly ScanPage[])[] = [];
   const scannerOf = (replica: Replica) => asOnePage(replica, queries, received);
   const quorum = new RangeQuorum({ ...placed, index: selection.index.id, scannerOf }, plan);
+  quorum.confineTo(witnesses);
   const order = new PageOrder(reverse);
   const options = { plan, limit, reverse, trims, order, sharedSinceMs };
   const fetcher = new RangeFetcher(deps, quorum, options);

@@ -27,7 +27,7 @@ export class SharedCalls {
    * its own. The keys of `placed` must have the same primaries, and all queries the same plan.
    */
   firstPage(deps: Deps, placed: PlacedRange, query: PageQuery): Promise<FirstPage | undefined> {
-    const name = `${placed.epoch} ${query.limit} ${query.reverse} ${placed.from ?? ''}`;
+    const name = `${placed.epoch} ${query.limit} ${query.reverse} ${query.witnesses?.join()} ${placed.from ?? ''}`;
     return this.#firstPages.add(name, query, async (queries) =>
       queries.length > 1 ? readFirstPages(deps, placed, queries, this.startMs) : [undefined],
     );

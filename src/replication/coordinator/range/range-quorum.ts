@@ -1,6 +1,6 @@
 import { planForKey, reportedNeed, type Plan, type Target } from '../plan.ts';
 import { extraResponses } from '../../placement/joint-placement.ts';
-import type { GroupQuorum, RegionQuorums } from '../region-quorum.ts';
+import { type GroupQuorum, type RegionQuorums, satisfiesGroups } from '../region-quorum.ts';
 import type { PlacedRange } from './placed-range.ts';
 
 /**
@@ -18,11 +18,11 @@ export function requiredResponses(
 /** The replicas that a plan may call for a range, and the conditions that their responses must meet. */
 export class RangeQuorum {
   /** The range, with only the targets and groups that count toward the plan. */
-  readonly placed: PlacedRange;
+  placed: PlacedRange;
   /** Every condition of any key in the range. Those of regions precede the plain counts that they contribute to. */
-  readonly conditions: readonly GroupQuorum[];
-  /** The replicas of other regions, if the plan stays local. */
-  readonly excluded: readonly Target[] = [];
+  conditions: readonly GroupQuorum[];
+  /** The replicas of other regions, if the plan stays local, and those that `confineTo` leaves out. */
+  excluded: readonly Target[] = [];
   /** R for the receipt. */
   readonly required: number;
   readonly isLocal: true | undefined;
@@ -60,6 +60,17 @@ export class RangeQuorum {
       targets: placed.targets.filter(counts),
       groups: [...new Map(localGroups.map((group) => [group.join('\0'), group])).values()],
     };
+  }
+
+  /** Requires a response from each of these replicas and calls no other, provided that they are a quorum. */
+  confineTo(replicas: readonly string[] | undefined): this {
+    if (!replicas || !satisfiesGroups(this.conditions, (id) => replicas.includes(id))) return this;
+    const all = this.placed.targets;
+    const targets = all.filter(({ replica }) => replicas.includes(replica.id));
+    this.placed = { ...this.placed, targets };
+    this.excluded = [...this.excluded, ...all.filter((target) => !targets.includes(target))];
+    this.conditions = [...this.conditions, { region: undefined, replicas, need: targets.length }];
+    return this;
   }
 
   conditionsOf(key: string): readonly GroupQuorum[] {

@@ -87,6 +87,7 @@ export class RangeSource {
   pending: Promise<void> | undefined;
   /** The number of pages requested. */
   pages = 0;
+  receivedPages = 0;
   receivedRows = 0;
   /** True if the byte limit ended the latest page. */
   wasCutByBytes = false;
@@ -241,6 +242,7 @@ export class RangeSource {
   }
 
   #applyPage({ cells, exhausted }: ScanPage, before: string | undefined): void {
+    this.receivedPages += 1;
     this.#latest = cells;
     this.reached = cells.at(-1)?.key ?? before;
     this.exhausted = exhausted;

@@ -39,6 +39,7 @@ import { MaintenanceCalls } from './maintenance-calls.ts';
 import { isCutShort, SizeEstimator } from './size-estimator.ts';
 import { tracedCall } from './traced-call.ts';
 import { Traffic, readLoad, writeLoad, type Load, type InFlightLimits } from './traffic.ts';
+import { RecentPositions } from './recent-positions.ts';
 
 const repairingReason = 'the replica is being repaired and does not count toward quorums yet';
 const maxCharsTogether = 1_048_576;
@@ -65,6 +66,7 @@ export interface GuardOptions {
 export class GuardedReplica extends MaintenanceCalls implements Replica {
   /** The last incarnation under repair that this gateway has given the catalogs of all unique indexes. */
   catalogsInstalledIn: string | undefined;
+  readonly positions = new RecentPositions();
   readonly #indexer: CellIndexer;
   readonly #options: GuardOptions;
   #health: ReplicaHealth = initialHealth;
@@ -250,10 +252,14 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
     const load: Load = { type: 'sum', tenant: requests[0].tenant, calls: requests.length };
     return this.#requireVote(options, () => this.#measure('sum_up', load, send));
   };
-  pollChanges: Replica['pollChanges'] = (request, options) => {
+  pollChanges: Replica['pollChanges'] = async (request, options) => {
     const send = () => this.inner.pollChanges(request, options);
     const load: Load = { type: 'read', tenant: request.tenant };
-    return this.#requireVote(options, () => this.#measure('poll_changes', load, send));
+    const result = await this.#requireVote(options, () =>
+      this.#measure('poll_changes', load, send),
+    );
+    this.positions.add(result.position, this.#options.clock.monotonicMs());
+    return result;
   };
   putHint(hint: NewHint, options: CallOptions): Promise<void> {
     const send = () => this.inner.putHint(hint, options);

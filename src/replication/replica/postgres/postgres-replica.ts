@@ -47,7 +47,7 @@ import { sampleKind } from './calls/sample-calls.ts';
 import * as digestCalls from './calls/digest-calls.ts';
 import { intentsKind } from './calls/intent-calls.ts';
 import { historyKind } from './calls/history-calls.ts';
-import { pollKind } from './calls/poll-calls.ts';
+import { listedPollKind, pollKind } from './calls/poll-calls.ts';
 import { deadCellsKind, retireKind } from './calls/retirement-calls.ts';
 import { MigrationGate } from './migration-gate.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
@@ -218,7 +218,7 @@ export class PostgresReplica implements Replica {
     this.#reads.call(pageDigestKind(requests), requests, deadlineMs);
 
   pollChanges: Replica['pollChanges'] = (request, { deadlineMs }) =>
-    this.#reads.call(pollKind, request, deadlineMs);
+    this.#reads.call(request.listedIn ? listedPollKind : pollKind, request, deadlineMs);
 
   bucketDigests(
     request: BucketRequest,

@@ -81,7 +81,8 @@ test('the compiled executor authorizes and reads each relation once', () =>
       checks = 0;
       const tasks = `tasks(first: ${first}) { nodes { assignee { name } } }`;
       await run(`{ boards(first: ${first}) { nodes { ${tasks} } } }`, { as, compiled: true });
-      expect(summary(reads)).toEqual(['range Board', 'findEach Task', 'getMany Person']);
+      const find = first === 1 ? 'find' : 'findEach';
+      expect(summary(reads)).toEqual(['range Board', `${find} Task`, 'getMany Person']);
       return checks;
     };
     expect(await checksFor(10)).toBe(await checksFor(1));

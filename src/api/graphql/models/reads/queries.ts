@@ -21,6 +21,8 @@ import {
 import { argumentOf, toConditions, type Arguments } from './index-conditions.ts';
 import { indexApiName } from '../../../../data/models/aliases.ts';
 import { badInput } from '../../../../base/errors.ts';
+import { readIndexPages } from '../../../query-runner/index-pages.ts';
+import { onlyPageOf } from '../../../query-runner/reads.ts';
 
 /** Relations continue from the session of their parent's result, so a causal read sees what the parent depends on. */
 export function queryFields(model: Model, models: Models): RootField[] {
@@ -109,15 +111,19 @@ function findField(model: Model, index: ModelIndex, models: Models): RootField {
     hasStalenessField: hasStalenessField(model, index),
     model: keyspace,
     run: connectionResolver({ model, indexed }, models, {
-      readPage(call, args, { store }) {
-        const query = { ...toConditions(indexed, args), ...pageArguments(args) };
-        return store.scan(call, {
-          kind: 'find',
-          keyspace,
-          index: index.name,
-          ...query,
+      async readPage(call, args, { store, clock, admission: { timeouts } }) {
+        const query = {
+          ...toConditions(indexed, args),
+          ...pageArguments(args),
           ignoresSiblings: true,
-        });
+        };
+        return onlyPageOf(
+          await readIndexPages({ store, clock, timeouts }, call, {
+            model,
+            index,
+            queries: [query],
+          }),
+        );
       },
       queryOf: (args) => indexQuery(model, index, toConditions(indexed, args)),
     }),

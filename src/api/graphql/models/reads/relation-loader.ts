@@ -15,14 +15,13 @@ import { recordSession } from '../../resolvers/sessions.ts';
 import { indexQuery } from '../queries/index-query.ts';
 import { readMatches } from './connection.ts';
 import type { ConnectionRequest, Many, Matches, Models } from './connection.ts';
+import { readIndexPages } from '../../../query-runner/index-pages.ts';
 
 /** The number of `getMany` calls that one batch of relations has in flight, for each keyspace and level. */
 const maxConcurrentReads = 8;
 
 /** A `@hasMany` field that filters, sorts, skips or summarizes. */
 interface QueriedField {
-  readonly target: Model;
-  readonly definition: ModelIndex;
   readonly request: ConnectionRequest;
   readonly models: Models;
   readonly info: GraphQLResolveInfo;
@@ -30,8 +29,8 @@ interface QueriedField {
 
 interface Source {
   readonly keyspace: string;
-  /** Set for pages. */
-  readonly index?: string;
+  /** Set for pages and matches. */
+  readonly listed?: { readonly model: Model; readonly index: ModelIndex };
   /** Set for matches. */
   readonly field?: QueriedField;
   readonly call: Call;
@@ -101,9 +100,9 @@ function createLoader<Item, Value>(
   return new DataLoader(loadBatch, { cache: false });
 }
 
-function groupKeyOf({ keyspace, index, call }: Source): string {
+function groupKeyOf({ keyspace, listed, call }: Source): string {
   const { level, timeoutMs, maxStalenessMs } = call.options;
-  return `${keyspace} ${index} ${level} ${timeoutMs} ${maxStalenessMs} ${call.allowsDefaultBound}`;
+  return `${keyspace} ${listed?.index.name} ${level} ${timeoutMs} ${maxStalenessMs} ${call.allowsDefaultBound}`;
 }
 
 /** Reads the items of all requests together. A failure becomes the value of each item. */
@@ -137,15 +136,16 @@ function chunksOf<T>(items: readonly T[]): (readonly T[])[] {
 }
 
 async function readPages(
-  { store }: RequestContext,
+  { store, clock, admission: { timeouts } }: RequestContext,
   all: readonly IndexQuery[],
-  { keyspace, index = '', call }: Source,
+  { listed, call }: Source,
 ): Promise<Many<Page>> {
+  if (!listed) throw new Error('pages were requested without their index');
   const values: Page[] = [];
   const sessions: string[] = [];
   // The store limits the pages in flight for each call, so the calls take turns.
   for (const queries of chunksOf(all)) {
-    const found = await store.scan(call, { kind: 'findEach', keyspace, index, queries });
+    const found = await readIndexPages({ store, clock, timeouts }, call, { ...listed, queries });
     values.push(...found.pages);
     sessions.push(found.session);
   }
@@ -157,10 +157,10 @@ function readRelatedMatches(
   all: readonly IndexQuery[],
   source: Source,
 ): Promise<Many<Matches>> {
-  const { field, call, isRelated: prefersUnlisted } = source;
-  if (!field) throw new Error('matches were requested without their field');
-  const { target, definition, request, models, info } = field;
-  const own = all.map((conditions) => indexQuery(target, definition, conditions));
+  const { field, listed, call, isRelated: prefersUnlisted } = source;
+  if (!field || !listed) throw new Error('matches were requested without their field');
+  const { request, models, info } = field;
+  const own = all.map((conditions) => indexQuery(listed.model, listed.index, conditions));
   const readPlain = () => readPages(context, all, source);
   return readMatches(own, request, { context, info, models, call, prefersUnlisted, readPlain });
 }

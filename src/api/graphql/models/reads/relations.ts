@@ -163,10 +163,11 @@ function hasMany(target: Model, index: string, models: Models): ReadRelation {
       ...shared,
       equal: [JSON.stringify(entry.key), ...equal],
     }));
-    const source = { keyspace, index, items, call, isRelated, recordsSession };
+    const listed = { model: target, index: definition };
+    const source = { keyspace, listed, items, call, isRelated, recordsSession };
     const { pages, matches } = relationLoadersOf(context);
     const { values, session } = await (request
-      ? matches.load({ ...source, field: { target, definition, request, models, info } })
+      ? matches.load({ ...source, field: { request, models, info } })
       : pages.load(source));
     const edges = values.flatMap((value) =>
       value instanceof Error ? [] : (('edges' in value ? value : value.page)?.edges ?? []),

@@ -90,10 +90,13 @@ const isPolled = (keyspaces: string): string => `
             c.tenant = i.tenant and c.keyspace = any (string_to_array(${keyspaces}, E'\\x01'))
               and (c.keyspace <> all (string_to_array(i.with_prefixes, E'\\x01')) or strpos(i.prefixes, left(c.key, 9)) > 0)`;
 
-/**
- * Lists the changed keys for each poll, as one JSON text, and returns the log's head. It reads the unseen transactions
- * with two index scans, because a bitmap would be built in full before the limit applies.
- */
+/** These are two index scans, because a bitmap would be built in full before the limit applies. */
+const unseenByPoll = `(
+            (select * from changes c where c.xid = any (string_to_array(i.running, ',')::xid8[]))
+            union all
+            (select * from changes c where c.xid >= i.unseen_from::xid8 order by c.xid))`;
+
+/** Lists the changed keys for each poll, as one JSON text, and returns the log's head. */
 export const pollChanges: Statement = {
   name: 'quorate_changes_poll',
   text: `
@@ -110,13 +113,43 @@ export const pollChanges: Statement = {
           select c.keyspace, c.key, c.siblings, c.context, c.outcomes,
             ${isPolled('i.keyspaces')} as is_followed,
             ${isPolled('i.with_cells')} as has_cell
-          from (
-            (select * from changes c where c.xid = any (string_to_array(i.running, ',')::xid8[]))
-            union all
-            (select * from changes c where c.xid >= i.unseen_from::xid8 order by c.xid)
-          ) c limit i.most
+          from ${unseenByPoll} c limit i.most
         ) c
       ) c
+    ) w`,
+};
+
+const listedInput = batchInput({
+  tenant: 'text',
+  keyspaces: 'text',
+  unseen_from: 'text',
+  running: 'text',
+  most: 'int4',
+  bounds: 'text',
+  most_keys: 'int4',
+});
+
+/** Like `pollChanges`, for the keys that have an index entry between two `bounds`, which are a JSON list. */
+export const pollListedKeys: Statement = {
+  name: 'quorate_changes_poll_listed',
+  text: `
+    select i.n, ${responder}, w.scanned, w.changed::text,
+      pg_current_snapshot()::text, r.incarnation::text, t.xid::text, ${topXid}
+    from replica r cross join changes_trimmed t cross join ${listedInput}
+    cross join lateral (
+      with logged as materialized (select c.tenant, c.keyspace, c.key from ${unseenByPoll} c limit i.most)
+      select (select count(*)::int from logged) as scanned, json_agg(json_build_array(keyspace, key, null)) as changed
+      from (
+        select k.* from (
+          select distinct l.keyspace, l.key from logged l
+          where l.tenant = i.tenant and l.keyspace = any (string_to_array(i.keyspaces, E'\\x01')) offset 0
+        ) k
+        where exists (
+          select from string_to_table(
+            (select c.terms from cells c where c.tenant = i.tenant and c.keyspace = k.keyspace and c.key = k.key), E'\\x01') term
+          where width_bucket(term || E'\\x01' || k.key, array(select json_array_elements_text(i.bounds::json))) % 2 = 1)
+        limit i.most_keys
+      ) k
     ) w`,
 };
 

@@ -1,0 +1,207 @@
+import { crc32 } from 'node:zlib';
+import { withTimeout } from '../../../../base/runtime/deadline.ts';
+import type { FoundPage } from '../../../../replication/coordinator/find/find.ts';
+import { sortByHealth } from '../../../../replication/coordinator/health-order.ts';
+import { RangeQuorum } from '../../../../replication/coordinator/range/range-quorum.ts';
+import { prefixBounds } from '../../../../replication/placement/key-bounds.ts';
+import type { Keyspace } from '../../../metadata/keyspaces/keyspace.ts';
+import { boundsOfTrails, Trail, type PageRange } from './trail.ts';
+import { WitnessLogs, type WatchDeps } from './witness-logs.ts';
+import type { Plan } from '../../../../replication/coordinator/plan.ts';
+
+/** The read of one page of an index. */
+export interface WatchedPage extends PageRange {
+  readonly keyspace: Keyspace;
+  readonly plan: Plan;
+  /** A time that this read and the query's later ones reflect, unless they have a staleness bound. */
+  readonly sinceMs: number;
+  /** The session's keys, which are placed by versions that the witnesses may lack. */
+  readonly known: ReadonlyMap<string, unknown> | undefined;
+  readonly read: (demands?: Demands) => Promise<FoundPage>;
+}
+
+export interface Demands {
+  /** The page must reflect this time, whatever its staleness bound. */
+  readonly sinceMs: number;
+  /** The replicas that must list it. Default: any quorum. */
+  readonly witnesses?: readonly string[];
+}
+
+/** What a query has learned from its watches that broke. */
+export interface Restarts {
+  count: number;
+  /** The replicas that failed or were slow, latest last. They are the last choice of witnesses. */
+  readonly suspects: string[];
+}
+
+export const maxRestarts = 4;
+const maxChangedKeys = 10_000;
+/** Giving up on a witness repeats the whole scan, so this is far longer than the delay of a hedge. */
+const patienceMs = 250;
+
+/**
+ * Finds the keys that a query may have missed, because they moved from an unread part of an index to one that had been
+ * read. It has one quorum list all pages, and then asks those replicas what has changed. If that is not possible, the
+ * watch is broken, and the query must start again. See docs/internals/queries.md.
+ */
+export class ScanWatch {
+  readonly #restarts: Restarts;
+  readonly #hasCrossings: boolean;
+  /** Otherwise the watch expects one read of each range, which needs neither fixed witnesses nor positions. */
+  readonly #isPrepared: boolean;
+  readonly #trails = new Map<string, Trail>();
+  readonly #sessionKeys = new Set<string>();
+  /** By key prefix. */
+  readonly #quorums = new Map<string, readonly string[]>();
+  #ranking: readonly string[] | undefined;
+  #logs: WitnessLogs | undefined;
+  #isBroken = false;
+
+  /** With `hasCrossings`, a key can also move from one range to another. */
+  constructor(restarts: Restarts, { hasCrossings = false } = {}) {
+    this.#restarts = restarts;
+    this.#hasCrossings = hasCrossings;
+    this.#isPrepared = hasCrossings || restarts.count > 0;
+  }
+
+  get isBroken(): boolean {
+    return this.#isBroken;
+  }
+
+  async read(deps: WatchDeps, request: WatchedPage): Promise<FoundPage> {
+    const { keyspace, bounds, read } = request;
+    const sinceMs = this.#restarts.count > 0 ? undefined : request.sinceMs;
+    const logs = (this.#logs ??= new WitnessLogs(deps, keyspace, sinceMs));
+    const trail = this.#trailOf(request);
+    const isContinued = !trail.startsWith(bounds);
+    if (isContinued && !canCheck(logs, trail)) this.#break();
+    if (this.#isBroken) return read();
+    const fixed =
+      this.#isPrepared || isContinued
+        ? (trail.witnesses ?? this.#quorumFor(deps, request))
+        : undefined;
+    const page = await (fixed ? this.#readFrom(logs, fixed, request) : read());
+    trail.add(page, request, fixed);
+    for (const key of request.known?.keys() ?? []) this.#sessionKeys.add(key);
+    if (this.#needsCheck(trail) && !canCheck(logs, trail)) this.#break();
+    return page;
+  }
+
+  /** Returns the keys to read again, which may be hidden from the caller. Returns undefined if the watch is broken. */
+  async changedKeys(deadlineMs: number): Promise<readonly string[] | undefined> {
+    if (this.#isBroken) return undefined;
+    const logs = this.#logs;
+    const trails = [...this.#trails.values()].filter((trail) => this.#needsCheck(trail));
+    if (!logs || trails.length === 0) return [];
+    const { clock, metrics } = logs.deps.coordinator;
+    const part = { bounds: boundsOfTrails(trails), maxKeys: maxChangedKeys };
+    const witnesses = [...new Set(trails.flatMap((trail) => trail.witnesses ?? []))];
+    const waitMs = 2 * this.#patienceMs(deadlineMs - clock.monotonicMs());
+    const lists = await Promise.all(
+      witnesses.map((id) => withTimeout(clock, logs.changedKeys(id, part, deadlineMs), waitMs)),
+    );
+    const failed = witnesses.filter((_, at) => !lists[at]);
+    const prefixes = [...new Set(trails.map(({ keyPrefix }) => keyPrefix))];
+    if (failed.length > 0 || logs.haveKeysMoved(prefixes.map(prefixBounds))) {
+      this.#break(failed);
+      return undefined;
+    }
+    const all = new Set([
+      ...lists.flatMap((list) => list ?? []),
+      ...trails.flatMap(({ strays }) => strays),
+      ...this.#sessionKeys,
+    ]);
+    const keys = [...all].filter((key) => prefixes.some((prefix) => key.startsWith(prefix)));
+    metrics.scanChecks.inc({ result: keys.length > 0 ? 'changed' : 'unchanged' });
+    return keys;
+  }
+
+  #trailOf(request: WatchedPage): Trail {
+    const { from, to } = request.selection.exact ?? request.selection;
+    const name = `${from}\0${to}\0${request.keyPrefix}`;
+    const trail = this.#trails.get(name) ?? new Trail(request);
+    this.#trails.set(name, trail);
+    return trail;
+  }
+
+  #needsCheck({ isAtomic }: Trail): boolean {
+    return this.#hasCrossings || !isAtomic;
+  }
+
+  #break(suspects: readonly string[] = []): void {
+    if (!this.#isBroken)
+      this.#logs?.deps.coordinator.metrics.scanChecks.inc({ result: 'restarted' });
+    this.#isBroken = true;
+    this.#restarts.suspects.push(...suspects);
+  }
+
+  #patienceMs(leftMs: number): number {
+    return Math.min(patienceMs * 2 ** this.#restarts.count, leftMs / 4);
+  }
+
+  /** If the witnesses fail or are slow, an ordinary read shows which replicas work, or gives the request's error. */
+  async #readFrom(
+    logs: WitnessLogs,
+    witnesses: readonly string[],
+    request: WatchedPage,
+  ): Promise<FoundPage> {
+    const { clock } = logs.deps.coordinator;
+    const { plan, read } = request;
+    const reading = readAfterPositions(logs, witnesses, request).catch(() => undefined);
+    const waitMs = this.#patienceMs(plan.deadlineMs - clock.monotonicMs());
+    const timely = await withTimeout(clock, reading, waitMs);
+    if (timely) return timely;
+    const hasPositions = witnesses.every((id) => logs.hasPosition(id));
+    const other = read({ sinceMs: clock.monotonicMs() });
+    const late = await Promise.race([reading, other.then(() => undefined)]);
+    if (late) return late;
+    const page = await other;
+    const absent = witnesses.filter((id) => !page.listing.witnesses?.includes(id));
+    if (absent.length > 0 || !hasPositions) this.#break(absent);
+    return page;
+  }
+
+  /** Takes the first replicas of each condition in one ranking, so that all ranges have the same witnesses for a key. */
+  #quorumFor(deps: WatchDeps, request: WatchedPage): readonly string[] {
+    const { keyspace, keyPrefix, plan } = request;
+    const known = this.#quorums.get(keyPrefix);
+    if (known) return known;
+    const ranking = (this.#ranking ??= rankReplicas(deps, request, this.#restarts));
+    const placed = deps.cluster.placeScan(keyspace, prefixBounds(keyPrefix));
+    const { conditions } = new RangeQuorum(placed, plan);
+    const chosen = conditions.flatMap(({ replicas, need }) =>
+      ranking.filter((id) => replicas.includes(id)).slice(0, need),
+    );
+    const quorum = [...new Set(chosen)].sort();
+    this.#quorums.set(keyPrefix, quorum);
+    return quorum;
+  }
+}
+
+function canCheck(logs: WitnessLogs, { witnesses }: Trail): boolean {
+  return witnesses?.every((id) => logs.hasPosition(id)) ?? false;
+}
+
+/** Equal queries prefer the same replicas, and so share their cached pages. Different ones spread the load. */
+function rankReplicas(
+  { cluster }: WatchDeps,
+  { keyspace, selection }: WatchedPage,
+  { suspects }: Restarts,
+) {
+  const { targets } = cluster.placeScan(keyspace);
+  const first = crc32(selection.from) % targets.length;
+  return sortByHealth([...targets.slice(first), ...targets.slice(0, first)], 'read')
+    .flatMap(({ replica }) => (replica.votes ? replica.id : []))
+    .sort((a, b) => suspects.lastIndexOf(a) - suspects.lastIndexOf(b));
+}
+
+async function readAfterPositions(
+  logs: WitnessLogs,
+  witnesses: readonly string[],
+  { plan, read }: WatchedPage,
+): Promise<FoundPage | undefined> {
+  const missing = witnesses.filter((id) => !logs.hasPosition(id));
+  if (missing.length > 0) await Promise.all(missing.map((id) => logs.start(id, plan.deadlineMs)));
+  if (!missing.every((id) => logs.hasPosition(id))) return undefined;
+  return read({ sinceMs: logs.readyMs, witnesses });
+}
