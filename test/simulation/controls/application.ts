@@ -201,6 +201,18 @@ function missingSecondHalf(): Defects {
   };
 }
 
+function ignoringChangeLogs(): Defects {
+  return {
+    link: (link) =>
+      withOverrides(link, {
+        async pollChanges(request, options) {
+          const result = await link.pollChanges(request, options);
+          return request.listedIn ? { ...result, changes: [] } : result;
+        },
+      }),
+  };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -229,6 +241,11 @@ export const applicationControls: readonly Control[] = [
     ...{ scenario, violation: /in the list by parent .* is missing, although/ },
     script: listOfOnlyChild,
     defects: shorteningLists,
+  },
+  {
+    name: 'a scan ignores the change log',
+    ...{ scenario, violation: /omits the card/ },
+    defects: ignoringChangeLogs,
   },
   {
     name: 'a lookup is older than the record that it reveals',

@@ -4,6 +4,7 @@ import { Model } from './model.ts';
 import { checkPages } from './pages.ts';
 import { checkSecrecy } from './secrecy.ts';
 import { checkValidity, checkVisibility } from './values.ts';
+import { checkTallies } from './tallies.ts';
 
 /** The checkers that the simulator and the soak test both run, by the promise that each one checks. */
 export const applicationCheckers: Readonly<Record<string, (model: Model) => readonly string[]>> = {
@@ -12,6 +13,7 @@ export const applicationCheckers: Readonly<Record<string, (model: Model) => read
   'children follow their parents': checkCascades,
   'nothing hidden is shown': checkSecrecy,
   'open pages stay live': checkPages,
+  'queries take each match once': checkTallies,
 };
 
 export function checkApplication(history: ApplicationHistory): readonly string[] {

@@ -86,6 +86,7 @@ export interface ApplicationHistory {
   readonly subjects: Map<number, Subject>;
   readonly audits: Audit[];
   readonly pages: Page[];
+  readonly tallies: Tally[];
   /** Descriptions of records that a gateway reported as invalid, or that no client created. */
   readonly misfits: string[];
   /** The time from which every gateway has known that a field is removed, by the field's name. */
@@ -94,10 +95,27 @@ export interface ApplicationHistory {
   mayLoseDisks: boolean;
 }
 
+/** The result of a query of records that moved meanwhile. Each record has a different power of two, its bit. */
+export interface Tally {
+  readonly description: string;
+  /** The bits of the records that matched throughout the query, and of those that may have at some time. */
+  readonly certain: readonly number[];
+  readonly possible: readonly number[];
+  /** The bits that the query listed or added up, or its count. */
+  readonly found: readonly number[] | number;
+}
+
 export function newHistory(options: { hasRegions: boolean }): ApplicationHistory {
   return {
     ...{ ...options, mayLoseDisks: false },
-    ...{ subjects: new Map(), audits: [], pages: [], misfits: [], removedFields: new Map() },
+    ...{
+      subjects: new Map(),
+      audits: [],
+      pages: [],
+      tallies: [],
+      misfits: [],
+      removedFields: new Map(),
+    },
   };
 }
 

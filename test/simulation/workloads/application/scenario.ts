@@ -20,15 +20,17 @@ import type { Stage } from './schema.ts';
 import { SimulatedDriver, tenant } from './simulated-driver.ts';
 import { Team } from './team.ts';
 import { trapsOf } from './traps.ts';
+import { Cards } from './cards.ts';
 
 /** Longer than a model with `@generated` IDs keeps a tombstone. */
 const skipMs = 32 * 86_400_000;
-const stepsPerPhase = 10;
+const [stepsPerPhase, cardRounds] = [10, 8];
 
 interface Run {
   readonly app: Application;
   /** The team that works in the first phase. */
   readonly team: Team;
+  readonly cards: Cards;
   /** A task that nobody changes, so that it keeps the field that a push removes. */
   readonly keepsake: Subject;
   /** The team's records, from before that phase. */
@@ -53,7 +55,7 @@ export const application: Scenario = {
   name: 'application',
   guarantee: 'a typed application loses and leaks nothing',
   checker:
-    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown',
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once',
   setting: {
     weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
     requestMs: 600,
@@ -79,9 +81,11 @@ export const application: Scenario = {
   afterwards: (world) => secondPhase(world),
   check(world) {
     const { app, purged } = runs.get(world)!;
-    const idle = [...activityOf(app.history), ['purges', purged]].filter(
-      ([, count]) => count === 0,
-    );
+    const idle = [
+      ...activityOf(app.history),
+      ['purges', purged],
+      ['queries of cards', app.history.tallies.length],
+    ].filter(([, count]) => count === 0);
     return [...checkApplication(app.history), ...idle.map(([name]) => `too few ${name}`)];
   },
 };
@@ -96,7 +100,7 @@ export async function setup(world: World, { isScaled = false } = {}): Promise<vo
   app.history.mayLoseDisks = losesDisks;
   await app.insistOnPush('first');
   const [{ assembled }] = world.gateways;
-  for (const name of modelNames)
+  for (const name of [...modelNames, 'Card'])
     world.keyspaces.push(await assembled.directory.reload(tenant, name));
   const team = new Team(app);
   await team.fill(2);
@@ -105,7 +109,9 @@ export async function setup(world: World, { isScaled = false } = {}): Promise<vo
     const record = await app.client.read({ user: server, level: 'ALL' }, subject, 'get');
     if (record) backup.set(subject, record);
   }
-  runs.set(world, { app, team, backup, purged: 0, keepsake: (await addKeepsake(app))! });
+  const cards = new Cards(app);
+  await cards.fill();
+  runs.set(world, { app, team, cards, backup, purged: 0, keepsake: (await addKeepsake(app))! });
 }
 
 export function firstPhase(
@@ -148,7 +154,7 @@ async function withFaults(world: World, activities: readonly Promise<unknown>[])
   const nemesis = new Nemesis(world, faults, new AntiEntropy(world));
   world.startFaults();
   void nemesis.run();
-  await Promise.all(activities);
+  await Promise.all([...activities, runs.get(world)!.cards.work(cardRounds)]);
   nemesis.stop();
   world.stopFaults();
 }

@@ -47,6 +47,7 @@ function memberRules(boardOf: (record: string) => string): string {
 /**
  * A board has tasks, which have comments, and pins, which outlive it. A record's owner can always use it, at any level.
  * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
+ * Cards stand alone; see `cards.ts`.
  */
 export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const { minimumWriteLevel, regions, draftField, isScaled } = options;
@@ -83,5 +84,16 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
       ${commonFields}
       boardId: ID
       board: Board @belongsTo(field: "boardId", onDelete: SET_NULL)
+    }
+    type Card ${model(partitioner(stage === 'withRank'))}
+      @allow(to: [CREATE], when: "has(auth.sub)")
+      @index(name: "byRank", fields: ["ownerId", "rank"])
+      @index(name: "byColumn", fields: ["ownerId", "column", "rank"]) {
+      id: ID! @generated
+      ownerId: ID! @createdBy
+      title: String! @searchable
+      bit: Int! @immutable
+      column: Int!
+      rank: Int!
     }`;
 }
