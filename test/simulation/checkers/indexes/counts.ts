@@ -1,4 +1,4 @@
-import { tuplesOf, type Document, type Row, type Scalar } from './filter.ts';
+import type { Document, Row, Scalar } from './filter.ts';
 import type { IndexHistory, Interval } from './history.ts';
 import { KeyModel, WriteLog, type State } from './key-model.ts';
 
@@ -36,7 +36,7 @@ export function checkCounts(history: IndexHistory, counts: readonly Count[]): re
 /** Checks a count of a keyspace at rest, whose keys have the values in `rows`. */
 export function checkCountAtRest(history: IndexHistory, count: Count, rows: readonly Row[]) {
   const states = rows.map(({ key, values }) => [key, [values]] as const);
-  const violations = check(history, count, boundsOf({ ...count, indexed: [] }, states));
+  const violations = check(history, count, boundsOf(count, states));
   return violations.map((violation) => `after the faults ended, ${violation}`);
 }
 
@@ -45,20 +45,17 @@ interface Bounds {
   readonly possible: readonly string[];
 }
 
-/** A query sees one of a key's siblings. Like `find`, it may miss a key that moves within its index meanwhile. */
+/** A query sees one of a key's siblings. */
 function boundsOf(
-  { conditions, indexed }: Count,
+  { conditions }: Count,
   keys: readonly (readonly [string, readonly State[] | undefined])[],
 ): Bounds {
   const matches = (document: Document): boolean =>
     conditions.every(
       ({ member, values, isNegated }) => values.includes(document[member] as Scalar) !== isNegated,
     );
-  const index = { name: 'count', fields: indexed };
-  const placeOf = (document: Document): string => JSON.stringify(tuplesOf(index, document));
   const isCertain = (states: readonly State[]): boolean =>
-    states.every((state) => state.length > 0 && state.every(matches)) &&
-    new Set(states.flat().map(placeOf)).size === 1;
+    states.every((state) => state.length > 0 && state.every(matches));
   return {
     certain: keys.flatMap(([key, states]) => (states && isCertain(states) ? key : [])),
     possible: keys.flatMap(([key, states]) => ((states?.flat().some(matches) ?? true) ? key : [])),
