@@ -260,7 +260,8 @@ function createExecution(
       const result = running instanceof Promise ? await running : running;
       const merging = mergeOutgoingSessions(context, original);
       if (merging) await merging;
-      return result;
+      const { refusal } = context.progress;
+      return refusal ? toErrorResult(refusal) : result;
     } catch (error) {
       // An operation that was not admitted has no fields to count it.
       if (!release)

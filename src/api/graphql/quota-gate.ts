@@ -97,6 +97,7 @@ export function createQuotaGate(
       documentBytes(size.tokens) +
       variableBytes(operation, operation.models?.schema ?? schema);
     const release = admission.enter(principal, account, { ...size, bytes });
+    operation.context.progress.cost = size.cost;
     operation.context.responseSize.countRequest(bytes);
     metrics.tenantCost.inc({ tenant: tenantLabel(account.tenant) }, size.cost);
     return () => {

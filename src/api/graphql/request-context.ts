@@ -93,6 +93,10 @@ export interface RequestContext extends Services {
     isAbandoned: (() => boolean) | undefined;
     horizon: ReadHorizon | undefined;
     stepAside: StepAside | undefined;
+    /** The cost that the operation was admitted with. A subscription has it too. */
+    cost: number;
+    /** Set if a query has exceeded a limit on its cost while it ran. The error replaces its result. */
+    refusal: Error | undefined;
   };
   /** Session tokens to return with the response. */
   readonly outgoing: { sessions: readonly string[] };
@@ -145,7 +149,14 @@ export function createRequestContext(services: Services, request: RequestOptions
     responseSize: admission.budget.createResponseMeter(activeReservation, principal.role),
     reservation: activeReservation,
     arrival: request.arrival,
-    progress: { waitedMs: 0, isAbandoned: undefined, horizon: undefined, stepAside: undefined },
+    progress: {
+      waitedMs: 0,
+      isAbandoned: undefined,
+      horizon: undefined,
+      stepAside: undefined,
+      cost: 0,
+      refusal: undefined,
+    },
     responseReservation: reservation ? undefined : activeReservation,
     reads: new ReadLoader(services.store),
     outgoing: { sessions: [] },

@@ -1,9 +1,15 @@
+import type { StoreError } from '../../base/errors.ts';
 import type { TimeoutRules } from '../../data/service/request/request-plan.ts';
 import type { Caller } from '../../data/service/store.ts';
 import { userIdOf } from '../tenancy/principal.ts';
 import type { Quota } from '../tenancy/tenant-record.ts';
 import { Account, type LongLivedName, type RequestCost } from './account.ts';
-import { limitExceeded, userDocumentTooExpensive, type QuotaRejection } from './rejection.ts';
+import {
+  checkLimit,
+  limitExceeded,
+  userDocumentTooExpensive,
+  type QuotaRejection,
+} from './rejection.ts';
 import {
   GatewayBudget,
   overloadedError,
@@ -123,6 +129,14 @@ export class Admission {
     this.chargeUserCost(caller, cost);
   }
 
+  /** Returns the LIMIT_EXCEEDED of a running operation that has reached a cost which its document could not have. */
+  checkOperationCost(caller: Caller, cost: number): StoreError | undefined {
+    const account = this.of(caller.tenant);
+    const violation = checkLimit('documentCost', account.quota.documentCost, cost);
+    if (violation) return limitExceeded(account.countRejection(violation), caller);
+    return caller.role === 'USER' ? this.#userDocumentError(account, cost) : undefined;
+  }
+
   /**
    * Charges a store call of a custom resolver to the cost limits of the user and the tenant, or throws LIMIT_EXCEEDED.
    * The call's operation has already been counted as a request.
@@ -213,10 +227,15 @@ export class Admission {
   }
 
   #checkUserDocument(account: Account, cost: number): void {
+    const error = this.#userDocumentError(account, cost);
+    if (error) throw error;
+  }
+
+  #userDocumentError(account: Account, cost: number): StoreError | undefined {
     const limit = maxUserDocumentCost(account.quota, this.gateways);
-    if (cost <= limit) return;
+    if (cost <= limit) return undefined;
     account.totals.refused += 1;
-    throw userDocumentTooExpensive(cost, limit);
+    return userDocumentTooExpensive(cost, limit);
   }
 
   /** Returns undefined for roles other than USER. */

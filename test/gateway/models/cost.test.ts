@@ -29,39 +29,43 @@ async function startCosting(sdls = { a: sdl }) {
   };
 }
 
-test('typed fields cost what their generic equivalents do', async () => {
+test('a record costs 1 whichever fields are selected, and aliases cost extra', async () => {
   const costOf = await startCosting();
-  for (const page of ['', ', first: 7', ', last: 300'])
-    expect(await costOf(`{ tasks(prefix: "" ${page}) { nodes { id title } } }`)).toBe(
-      await costOf(`{ range(keyspace: "Task" ${page}) { nodes { id key } } }`),
-    );
-  expect(await costOf('{ tasksByBoard(boardId: "1") { nodes { id } } }')).toBe(111);
-  expect(await costOf('{ task(id: "1") { _meta { revision } } }')).toBe(
-    await costOf('{ get(keyspace: "Task", key: "1") { entry { key } } }'),
-  );
+  const whole = '{ __typename id title range { from } _meta { revision } }';
+  for (const [selection, each] of [
+    ['nodes { id }', 1],
+    [`nodes ${whole} edges { cursor node ${whole} } pageInfo { endCursor }`, 1],
+    ['nodes { a: title b: __typename }', 1.2],
+    ['nodes { a: range { from } }', 2],
+    ['nodes { id } a: nodes { id } b: edges { node { id } }', 3],
+    [`nodes { board { name } }`, 2],
+  ])
+    expect(await costOf(`{ tasks(last: 10) { ${selection} } }`)).toBe(1 + 10 * each);
+  expect(await costOf('{ tasksByBoard(boardId: "1") { nodes { id } } }')).toBe(101);
+  expect(await costOf(`{ task(id: "1") ${whole} }`)).toBe(1);
   const entities = 'query ($all: [_Any!]!) { _entities(representations: $all) { __typename } }';
   const all = Array(30).fill({ __typename: 'Task', id: '1' });
   expect(await costOf(entities, { all })).toBe(31);
 });
 
-test('relations multiply by page size, and count toward depth', async () => {
+test('a nested page starts at the cost of one record, and counts toward depth', async () => {
   const costOf = await startCosting();
   const nested = `query ($n: Int) { boards(first: $n) { nodes { ...Tasks } } }
     fragment Tasks on Board { tasks(first: $n) { nodes { board { id } } } }`;
-  expect(await costOf(nested, { n: 10 })).toBe(1 + 10 * (2 + 10 * 2.1));
-  expect(await costOf(nested)).toMatch(/^Document cost is too high: 21201 \(limit 5000\)/);
+  expect(await costOf(nested, { n: 10 })).toBe(1 + 10 * 4);
+  expect(await costOf(nested)).toBe(401);
   const deep = (levels) =>
     `{ task(id: "1") { ${'board { tasks(first: 1) { nodes { '.repeat(levels)} id ${'}}}'.repeat(levels)} } }`;
-  expect(await costOf(deep(4))).toBe(13.1);
+  expect(await costOf(deep(4))).toBe(13);
   expect(await costOf(deep(5))).toMatch(/^Document is nested too deeply: 17 levels/);
 });
 
 test('a field is not priced by a built-in name that it shares', async () => {
   const costOf = await startCosting();
   const query = '{ tasks { nodes { progress range { from } _meta { conflicts { title } } } } }';
-  expect(await costOf(query)).toBe(431);
+  expect(await costOf(query)).toBe(101);
   const mixed = '{ task(id: "1") { id } range(keyspace: "Task") { nodes { key } } }';
-  expect(await costOf(mixed)).toBe(112.1);
+  expect(await costOf(mixed)).toBe(112);
 });
 
 test("the same document costs what each tenant's schema makes it", async () => {
@@ -70,7 +74,7 @@ test("the same document costs what each tenant's schema makes it", async () => {
   const costOf = await startCosting({ a: sdl, b });
   const query = '{ board(id: "1") { tasks { nodes { title } } } }';
   expect([await costOf(query), await costOf(query, {}, 'b'), await costOf(query)]).toEqual([
-    112, 3.1, 112,
+    3, 1, 3,
   ]);
 });
 
@@ -104,12 +108,12 @@ test('a lookup costs one record, and a summary does not pay for a page', async (
   const under20 = (selection) =>
     costOf(`{ boards(first: 20) { nodes { tasks { ${selection} } } } }`);
   expect(await under20('totalCount')).toBe(1 + 20 * 2.1);
-  expect(await under20('__typename ... on TaskConnection { totalCount }')).toBe(1 + 20 * 2.2);
+  expect(await under20('__typename ... on TaskConnection { totalCount }')).toBe(1 + 20 * 2.1);
   expect(await under20('groups(by: title) { count }')).toBe(1 + 20 * 13);
   expect(await under20('groups(by: title, first: 3) { count }')).toBe(1 + 20 * 6);
   expect(await under20('groups(by: title, first: 50) { count }')).toBe(1 + 20 * 53);
-  expect(await under20('totalCount nodes { id }')).toBe(1 + 20 * 112.1);
-  expect(await under20('__typename totalCount @skip(if: true)')).toBe(1 + 20 * 102.1);
+  expect(await under20('totalCount nodes { id }')).toBe(1 + 20 * 3.1);
+  expect(await under20('__typename totalCount @skip(if: true)')).toBe(1 + 20 * 2.1);
 });
 
 test('a filter that is too large fails its operation before it starts, also through variables', async () => {
@@ -127,7 +131,7 @@ test('a filter that is too large fails its operation before it starts, also thro
       expect(await costOf(query(where), { f })).toMatch(message);
   const deepDefault = `$f: TaskFilter = ${'{ not: '.repeat(16)} {} ${'}'.repeat(16)}`;
   expect(await costOf(query('$f', deepDefault))).toMatch(/limit 16/);
-  expect(await costOf(query('$f'), { f: nest(15, (not) => ({ not })) })).toBe(3.1);
+  expect(await costOf(query('$f'), { f: nest(15, (not) => ({ not })) })).toBe(3);
 });
 
 test('the relations in a filter count toward depth and cost', async () => {

@@ -17,7 +17,7 @@ export interface DocumentMetrics {
   readonly depth: number;
   /**
    * 1 per object that may be returned, plus 0.1 per leaf. A list's selection is multiplied by its maximum length. Each
-   * item costs at least 1, because it is read even if little is selected.
+   * item costs at least 1, because it is read even if little is selected. A typed record includes its own fields.
    */
   readonly cost: number;
   /** Whether a list length or a filter depends on a variable, so that the cost must be recomputed per request. */
@@ -61,15 +61,13 @@ export function measureDocument(
   return { tokens, depth, cost, costNeedsVariables: counter.sawVariable() };
 }
 
-/** Returns the cost of one item of the list that is being resolved. */
+/** Returns the cost of one item of the list that is being resolved, or 0 for a connection that reads no page. */
 export function measureItem(info: GraphQLResolveInfo, sizing: Sizing): number {
   const document = { kind: Kind.DOCUMENT, definitions: Object.values(info.fragments) } as const;
   const counter = createCounter(document, info.variableValues, sizing);
   const type = getNamedType(info.returnType).name;
-  let cost = 0;
-  for (const { selectionSet } of info.fieldNodes)
-    if (selectionSet) cost += counter.measureSelection(selectionSet, type).cost;
-  return Math.max(1, cost);
+  const selections = info.fieldNodes.flatMap(({ selectionSet }) => selectionSet?.selections ?? []);
+  return costOfItem(counter.measureSelection({ kind: Kind.SELECTION_SET, selections }, type));
 }
 
 interface SelectionSize {
@@ -79,9 +77,17 @@ interface SelectionSize {
   readonly summaryCost: number;
   /** Whether a connection with this selection may read a page although it has a summary. */
   readonly mayReadPage: boolean;
+  /** 1 if a connection's records are selected, however often. It is not part of `cost`. */
+  readonly recordCost: number;
 }
 
-const emptySize: SelectionSize = { depth: 0, cost: 0, summaryCost: 0, mayReadPage: false };
+const emptySize: SelectionSize = {
+  depth: 0,
+  cost: 0,
+  summaryCost: 0,
+  mayReadPage: false,
+  recordCost: 0,
+};
 
 function createCounter(document: DocumentNode, variables: Variables | undefined, sizing: Sizing) {
   const fragments = fragmentsOf(document);
@@ -110,6 +116,7 @@ function createCounter(document: DocumentNode, variables: Variables | undefined,
     let cost = 0;
     let summaryCost = 0;
     let mayReadPage = false;
+    let recordCost = 0;
     for (const selection of selectionSet.selections) {
       const size =
         selection.kind === Kind.FIELD
@@ -125,21 +132,31 @@ function createCounter(document: DocumentNode, variables: Variables | undefined,
       depth = Math.max(depth, size.depth);
       cost += size.cost;
       summaryCost += size.summaryCost;
+      recordCost ||= size.recordCost;
       // A connection whose summaries are all skipped reads a page.
       mayReadPage ||= size.mayReadPage || (selection.directives?.length ?? 0) > 0;
     }
-    return { depth, cost, summaryCost, mayReadPage };
+    return { depth, cost, summaryCost, mayReadPage, recordCost };
   }
 
   function measureField(field: FieldNode, parent: string | undefined): SelectionSize {
-    const { length, surcharge, type, filterDepth = 0, part } = sizing(field, parent, valueOf);
+    const {
+      length,
+      surcharge,
+      type,
+      filterDepth = 0,
+      part,
+      includedIn,
+    } = sizing(field, parent, valueOf);
     const inner = field.selectionSet && measureSelection(field.selectionSet, type);
-    const cost = inner ? 1 + surcharge + costOfItems(inner, length) : 0.1 + surcharge;
+    const own = inner ? 1 : 0.1;
+    const cost = (includedIn ? 0 : own) + surcharge + (inner ? costOfItems(inner, length) : 0);
     return {
       depth: 1 + Math.max(inner?.depth ?? 0, filterDepth),
       cost,
       summaryCost: part === 'summary' ? cost : 0,
       mayReadPage: part === 'page',
+      recordCost: includedIn === 'record' ? 1 : 0,
     };
   }
 
@@ -163,9 +180,15 @@ function variableOrDefault(
   return value === undefined ? defaults[name] : value;
 }
 
-function costOfItems({ cost, summaryCost, mayReadPage }: SelectionSize, length: number): number {
-  if (length === 1 || (summaryCost > 0 && !mayReadPage)) return cost;
-  return summaryCost + length * Math.max(1, cost - summaryCost);
+function costOfItems(size: SelectionSize, length: number): number {
+  const each = costOfItem(size);
+  return length === 1 || each === 0
+    ? size.cost + size.recordCost
+    : size.summaryCost + length * each;
+}
+
+function costOfItem({ cost, summaryCost, mayReadPage, recordCost }: SelectionSize): number {
+  return summaryCost > 0 && !mayReadPage ? 0 : Math.max(1, recordCost + cost - summaryCost);
 }
 
 /** Keeps only what has a size: integers, lists and objects. */

@@ -106,7 +106,7 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
       const cached = cache.get(source);
       if (cached) return cached;
       const document = parseWithLimits(source, limits);
-      // The cost of a typed document depends on the tenant's schema, so only a lower bound is known here.
+      // The cost of a typed document depends on the tenant's schema, so only its fields are counted here.
       const isTyped = mayBeTyped(document, schema);
       const size = measureDocument(document, undefined, isTyped ? minimumSizing : undefined);
       checkLimits(size, limits);
@@ -161,7 +161,7 @@ const limitMessages = {
   cost: [
     'cost is too high',
     '',
-    'Request fewer items or fields. A list without "first" counts as 100 items, and nested lists multiply.',
+    'Request fewer items or fields. A list without "first" counts as 100 items.',
   ],
 } as const;
 

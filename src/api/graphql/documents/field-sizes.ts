@@ -27,6 +27,8 @@ export interface FieldSize {
   readonly filterDepth?: number;
   /** Set for a field of a connection that needs the page, or that occurs once whatever the page's size. */
   readonly part?: 'page' | 'summary' | undefined;
+  /** Set if the field itself is paid for by its parent, or by the one charge for each record of its page. */
+  readonly includedIn?: 'parent' | 'record' | undefined;
 }
 
 /**
@@ -47,6 +49,8 @@ const maxListLength = 1_000;
  * resolved. Assuming the maximum would reject ordinary queries.
  */
 export const assumedListLength = 10;
+/** The same for a page of a `@hasMany`, whatever its size. */
+export const assumedPageLength = 1;
 /** The extra cost of each relation in a filter. The records that it reads count toward `limits.scannedRecords`. */
 const relationSurcharge = 1;
 /** The extra cost of fields that query every replica, however little they return. */
@@ -63,7 +67,7 @@ export const genericSizing: Sizing = (field, _parent, valueOf) => ({
   surcharge: surcharges.get(field.name.value) ?? 0,
 });
 
-/** A lower bound for every schema. */
+/** Counts each field once. It bounds how far fragments expand, also in fields that a typed record includes. */
 export const minimumSizing: Sizing = () => ({ length: 1, surcharge: 0 });
 
 /**
@@ -76,8 +80,11 @@ export function typedSizing(
   compiled: CompiledSchema,
 ): Sizing {
   const lists = new Set(unpagedListsOf(compiled).map(({ type, name }) => `${type}.${name}`));
+  const pages = new Set(nestedPagesOf(compiled).map(({ type, name }) => `${type}.${name}`));
   const models = new Map(compiled.models.map((model) => [model.name, model]));
   const connections = new Set<string>(compiled.models.map((model) => typesOf(model).connection));
+  const [someConnection] = connections;
+  const pageInfo = getNamedType(fieldOf(schema, someConnection, 'pageInfo')?.type)?.name ?? '';
   const filtered = filteredFields(compiled.models);
   const relationsIn = (field: FieldNode, list: Filtered, valueOf: ValueOf): RelationCount => {
     const argument = nameBeside(list.indexed, 'where');
@@ -86,30 +93,57 @@ export function typedSizing(
     checkFilterSize(where, argument);
     return countRelations(list.model, where, models);
   };
+  const lengthOf = (field: FieldNode, path: string, isPaged: boolean, valueOf: ValueOf): number => {
+    if (pages.has(path)) return assumedPageLength;
+    if (lists.has(path)) return argumentLength(field, ['first'], valueOf) ?? assumedListLength;
+    if (isPaged) return argumentLength(field, ['first', 'last'], valueOf) ?? defaultPageSize;
+    if (field.name.value !== '_entities') return 1;
+    return argumentLength(field, ['representations'], valueOf) ?? 1;
+  };
   return (field, parent, valueOf) => {
     const name = field.name.value;
+    if (name === '__typename' || parent === pageInfo)
+      return { length: 1, surcharge: 0, includedIn: unlessAliased(field, 'parent') };
     const definition = fieldOf(schema, parent, name);
     const type = definition && getNamedType(definition.type).name;
     if (!definition || fieldOf(base, parent, name))
       return { ...genericSizing(field, parent, valueOf), type };
     const isPaged = definition.args.some((argument) => argument.name === 'first');
-    let length = 1;
-    if (lists.has(`${parent}.${name}`))
-      length = argumentLength(field, ['first'], valueOf) ?? assumedListLength;
-    else if (isPaged) length = argumentLength(field, ['first', 'last'], valueOf) ?? defaultPageSize;
-    else if (name === '_entities')
-      length = argumentLength(field, ['representations'], valueOf) ?? 1;
-    length = clamp(length, maxListLength);
-    if (connections.has(parent ?? '')) return { length, surcharge: 0, type, part: partOf(name) };
+    const length = clamp(lengthOf(field, `${parent}.${name}`, isPaged, valueOf), maxListLength);
+    if (connections.has(parent ?? ''))
+      return { length, surcharge: 0, type, ...inConnection(field) };
+    // Every generated field that reads from the store has arguments.
+    if (definition.args.length === 0 && parent !== 'Query')
+      return { length, surcharge: 0, type, includedIn: unlessAliased(field, 'parent') };
     const list = filtered.get(`${parent}.${name}`);
     const { count = 0, depth = 0 } = list ? relationsIn(field, list, valueOf) : {};
     return { length, surcharge: count * relationSurcharge, type, filterDepth: depth };
   };
 }
 
-function partOf(name: string): FieldSize['part'] {
-  if (summaryFields.includes(name)) return 'summary';
-  return pageFields.includes(name) ? 'page' : undefined;
+function inConnection(field: FieldNode): Pick<FieldSize, 'part' | 'includedIn'> {
+  const name = field.name.value;
+  if (summaryFields.includes(name)) return { part: 'summary' };
+  if (!pageFields.includes(name)) return { includedIn: unlessAliased(field, 'parent') };
+  return { part: 'page', includedIn: unlessAliased(field, 'record') };
+}
+
+/** Fields of one name merge, so only an alias can repeat a value in the response. */
+function unlessAliased({ alias }: FieldNode, payer: FieldSize['includedIn']): typeof payer {
+  return alias ? undefined : payer;
+}
+
+/** Returns the most records that a connection with these arguments can have. */
+export function pageSizeOf({ first, last }: Readonly<Record<string, unknown>>): number {
+  return clamp(asCount(first) ?? asCount(last) ?? defaultPageSize, maxListLength);
+}
+
+export function nestedPagesOf({ models }: CompiledSchema): { type: string; name: string }[] {
+  return models.flatMap((model) =>
+    model.relations
+      .filter(({ kind }) => kind === 'hasMany')
+      .map(({ name }) => ({ type: typeNameOf(model), name })),
+  );
 }
 
 /** Returns the lists whose length depends on stored data: `groups`, and `@belongsTo` through a list of IDs. */

@@ -1,72 +1,86 @@
 import { isObjectType, type GraphQLResolveInfo, type GraphQLSchema } from 'graphql';
-import { badInput } from '../../../base/errors.ts';
 import type { CompiledSchema } from '../../../data/models/model.ts';
-import { measureItem } from '../documents/document-metrics.ts';
 import {
   asCount,
   assumedListLength,
+  assumedPageLength,
+  nestedPagesOf,
+  pageSizeOf,
   unpagedListsOf,
-  type Sizing,
 } from '../documents/field-sizes.ts';
-import { batched, batchResolverOf } from '../execution/resolver-inputs.ts';
+import { batched, batchResolverOf, type BatchResolver } from '../execution/resolver-inputs.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
+import type { Connection } from '../models/reads/connection.ts';
 import type { RequestContext } from '../request-context.ts';
+import { RunningCost, type CostOptions } from './running-cost.ts';
 
-interface Options {
-  readonly sizing: Sizing;
-  readonly maxCost: number;
+type Resolver = BatchResolver<unknown, RequestContext>;
+
+/** By `variableValues`: a new object for each operation and each event. */
+const costs = new WeakMap<object, RunningCost>();
+
+function costOf(host: RequestContext, info: GraphQLResolveInfo, options: CostOptions): RunningCost {
+  const cost = costs.get(info.variableValues) ?? new RunningCost(requestContextOf(host), options);
+  costs.set(info.variableValues, cost);
+  return cost;
 }
 
-/** The cost beyond the document's, by `variableValues`: a new object for each operation and each event. */
-const extraCosts = new WeakMap<object, number>();
-
 /**
- * Charges for the items of `groups` or a `@belongsTo` list beyond the number that the document's cost assumes. The length is
- * stored data, so without this a few nested lists of 500 IDs would expand to billions of objects.
+ * Charges for the items of `groups` and of relations beyond the number that the document's cost assumes. The length is
+ * stored data, so without this a few nested lists of 500 items would expand to billions of objects.
  */
 export function meterListRelations(
   schema: GraphQLSchema,
   compiled: CompiledSchema,
-  options: Options,
+  options: CostOptions,
 ): void {
-  for (const { type: typeName, name } of unpagedListsOf(compiled)) {
-    const type = schema.getType(typeName);
-    const field = isObjectType(type) ? type.getFields()[name] : undefined;
+  const wrap = (list: { type: string; name: string }, meter: typeof meteredList): void => {
+    const type = schema.getType(list.type);
+    const field = isObjectType(type) ? type.getFields()[list.name] : undefined;
     const resolveAll = field?.resolve && batchResolverOf(field.resolve);
-    if (!resolveAll) continue;
-    field.resolve = batched((parents, args, host: RequestContext, info) => {
-      const scope = { context: requestContextOf(host), info };
-      const paid = asCount(args['first']) ?? assumedListLength;
-      const charge = (items: unknown): unknown => {
-        if (!Array.isArray(items) || items.length <= paid) return items;
-        try {
-          chargeItems(items.length - paid, scope, options);
-          return items;
-        } catch (error) {
-          return error;
-        }
-      };
-      return resolveAll(parents, args, host, info).then((lists) => lists.map(charge));
-    }).resolve;
-  }
+    if (resolveAll) field.resolve = batched(meter(resolveAll, options)).resolve;
+  };
+  for (const list of unpagedListsOf(compiled)) wrap(list, meteredList);
+  for (const list of nestedPagesOf(compiled)) wrap(list, meteredPages);
 }
 
-function chargeItems(
-  count: number,
-  { context, info }: { context: RequestContext; info: GraphQLResolveInfo },
-  { sizing, maxCost }: Options,
-): void {
-  const cost = count * measureItem(info, sizing);
-  const total = (extraCosts.get(info.variableValues) ?? 0) + cost;
-  extraCosts.set(info.variableValues, total);
-  const [problem, advice] = info.fieldNodes[0]?.arguments?.some(({ name }) => name.value === 'by')
-    ? ['has too many groups', 'narrow the filter']
-    : ['refers to too many records', 'page through a @hasMany relation'];
-  if (total > maxCost)
-    throw badInput(
-      `Field "${info.parentType.name}.${info.fieldName}" ${problem}: the lists in this operation cost ${Math.ceil(total)} (limit ${maxCost}). Request fewer items or fields, or ${advice}.`,
-      'query',
-      { limit: maxCost, value: Math.ceil(total) },
-    );
-  context.admission.chargeCall(context.principal, cost);
+function meteredList(resolveAll: Resolver, options: CostOptions): Resolver {
+  return (parents, args, host, info) => {
+    const paid = asCount(args['first']) ?? assumedListLength;
+    const charge = (items: unknown): unknown => {
+      if (!Array.isArray(items) || items.length <= paid) return items;
+      try {
+        costOf(host, info, options).chargeList(info, items.length - paid);
+        return items;
+      } catch (error) {
+        return error;
+      }
+    };
+    return resolveAll(parents, args, host, info).then((lists) => lists.map(charge));
+  };
+}
+
+/** Reads the parents in parts, so that an operation that is too large stops after one of them. */
+function meteredPages(resolveAll: Resolver, options: CostOptions): Resolver {
+  return async (parents, args, host, info) => {
+    const cost = costOf(host, info, options);
+    const field = cost.addParents(info, parents.length);
+    if (field.itemCost === 0) return resolveAll(parents, args, host, info);
+    const size = pageSizeOf(args);
+    const step = Math.max(1, Math.floor(options.maxCost / size));
+    const connections: unknown[] = [];
+    for (let start = 0; start < parents.length; start += step) {
+      const part = parents.slice(start, start + step);
+      await cost.read(part.length * size, async () => {
+        let unpaid = 0;
+        for (const one of await resolveAll(part, args, host, info)) {
+          connections.push(one);
+          if (one instanceof Error) continue;
+          unpaid += Math.max(0, (one as Connection).nodes.length - assumedPageLength);
+        }
+        cost.chargePages(field, unpaid);
+      });
+    }
+    return connections;
+  };
 }

@@ -55,23 +55,27 @@ export function relationResolvers(
       authorizeKeyspace(context.principal, target.name);
       const level = (args['consistency'] ?? undefined) as LevelName | undefined;
       const field = { kind, target, level, context, info };
-      const related = {
-        context,
-        call: relationCall(sharedOrigin(parents), field),
-        isRelated: true,
-        recordsSession: info.operation.operation !== OperationTypeNode.SUBSCRIPTION,
-      };
-      return read(parents, args, related, info);
+      const recordsSession = info.operation.operation !== OperationTypeNode.SUBSCRIPTION;
+      const reading = splitByOrigin(parents).map(({ origin, records }) => {
+        const call = relationCall(origin, field);
+        return read(records, args, { context, call, isRelated: true, recordsSession }, info);
+      });
+      const [only, second] = reading;
+      return only && !second ? only : Promise.all(reading).then((parts) => parts.flat());
     });
   };
   return Object.fromEntries(model.relations.map((one) => [one.name, resolverOf(one)]));
 }
 
-/** The parents of a batch come from one root field by one path, and so from one read. */
-function sharedOrigin(parents: readonly ModelRecord[]): RecordOrigin {
-  const origin = parents[0]?.origin;
-  if (origin && parents.every((parent) => parent.origin === origin)) return origin;
-  throw new Error('the parents of a relation were read with different options');
+/** The parents of a batch come from one read, unless a `@hasMany` was read in parts. The loaders join those again. */
+function splitByOrigin(parents: readonly ModelRecord[]) {
+  const parts: { origin: RecordOrigin; records: ModelRecord[] }[] = [];
+  for (const parent of parents) {
+    const last = parts.at(-1);
+    if (last?.origin === parent.origin) last.records.push(parent);
+    else parts.push({ origin: parent.origin, records: [parent] });
+  }
+  return parts;
 }
 
 function belongsTo(target: Model, relation: BelongsTo): ReadRelation {

@@ -1,0 +1,147 @@
+import { expect, test } from '@jest/globals';
+import { parse, print } from 'graphql';
+import { RecordSelections } from '../../../../packages/client/src/models/documents/record-selections.ts';
+import { ModelCatalog } from '../../../../packages/client/src/models/schema/catalog.ts';
+import { createEngine } from '../../../../src/api/graphql/engine.ts';
+import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
+import { stringifyResult } from '../../../../src/base/json/raw.ts';
+import { Admission } from '../../../../src/security/quotas/admission.ts';
+import { admin, user, withModels } from '../support.ts';
+
+const sdl = `
+  type Ticket @model @allow(to: [READ], when: "true") {
+    id: ID! title: String span: Span labels: LabelConnection! @hasMany(index: "byTicket")
+  }
+  type Label @model @index(name: "byTicket", fields: ["ticketId"]) @allow(to: [READ], when: "value.name != 'hidden'") {
+    id: ID! name: String ticketId: ID! ticket: Ticket @belongsTo(field: "ticketId")
+  }
+  type Span { from: Int }`;
+const limits = { documentBytes: 100_000, tokens: 10_000, depth: 15, cost: 100 };
+
+/** Ten tickets have `labels` labels each. `ask` adds the cost that the tenant was charged to its reply. */
+function withTickets({ labels, compiled = true, quota = {} }, body) {
+  return withModels(sdl, async (world) => {
+    const admission = new Admission({ clock: world.services.clock, quotaOf: () => quota });
+    const services = { ...world.services, admission };
+    const policy = { trusted: 'off' };
+    const engine = createEngine(services, limits, {
+      introspection: 'everything',
+      policy,
+      compiled,
+    });
+    const label = (name, count, tickets = 10) => {
+      const items = Array.from({ length: count * tickets }, (_, n) => ({
+        key: `${name}${n}`,
+        value: JSON.stringify({ name, ticketId: `t${n % tickets}` }),
+      }));
+      return world.store.putMany(admin, { keyspace: 'Label', items }, {});
+    };
+    for (let n = 0; n < 10; n++) await world.put('Ticket', `t${n}`, {});
+    await label('bug', labels);
+    const prepare = async (query, principal = admin) => {
+      const document = engine.parse(query);
+      const models = await engine.selectSchema(document, principal);
+      expect(engine.validate(document, principal, { models })).toEqual([]);
+      const request = { principal, transport: 'http', preferences: {}, variablesSource() {} };
+      return { document, models, variables: {}, context: createRequestContext(services, request) };
+    };
+    const ask = async (query, as) => {
+      const { totals } = admission.of('t');
+      const before = totals.cost;
+      const result = await engine.execute(await prepare(query, as));
+      return { ...JSON.parse(stringifyResult(result)), cost: Math.round(totals.cost - before) };
+    };
+    const follow = async (query) => engine.subscribe(await prepare(query));
+    await body({ ...world, ask, follow, label });
+  });
+}
+
+const page = (labels) => `{ tickets(first: 10) { nodes { ${labels} } } }`;
+
+test.each([true, false])('a nested page costs its visible records (compiled: %s)', (compiled) =>
+  withTickets({ labels: 3, compiled }, async ({ ask, label }) => {
+    const query = page('id labels { nodes { ticket { id } } }');
+    const reply = await ask(query, user('ada'));
+    expect(reply.cost).toBe(1 + 10 * (2 + 3 * 2));
+    for (const { id, labels } of reply.data.tickets.nodes)
+      expect(labels.nodes).toEqual(Array(3).fill({ ticket: { id } }));
+    await label('hidden', 5);
+    expect(await ask(query, user('ada'))).toEqual(reply);
+    expect((await ask(query)).errors).toHaveLength(1);
+  }),
+);
+
+test.each([true, false])('a query that is too large stops early (compiled: %s)', (compiled) =>
+  withTickets({ labels: 30, compiled }, async ({ ask, reads }) => {
+    const labels = (size) => `labels(first: ${size}) { nodes { name } }`;
+    for (const selection of [labels(30), `a: ${labels(30)} b: ${labels(30)} c: ${labels(30)}`]) {
+      const { data, errors } = await ask(page(selection));
+      expect([data, errors]).toMatchObject([
+        undefined,
+        [{ extensions: { code: 'BAD_USER_INPUT', field: 'query', limit: 100 } }],
+      ]);
+      const pages = reads.splice(0).flatMap(({ queries = [] }) => queries);
+      expect(30 * pages.length).toBeLessThanOrEqual(2 * limits.cost);
+    }
+    expect((await ask(page(labels(8)))).errors[0].message).toMatch(/"Ticket.labels".*"first: 7"/);
+    expect((await ask(page(labels(7)))).errors).toBeUndefined();
+  }),
+);
+
+test.each([
+  [{ documentCost: 40 }, admin, 'documentCost'],
+  [{ costPerSecond: 80 }, user('ada'), 'userDocumentCost'],
+])('the quota %j limits what is read', (quota, as, name) =>
+  withTickets({ labels: 3, quota }, async ({ ask }) => {
+    const { errors } = await ask(page('labels { nodes { name } }'), as);
+    expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', quota: name } }]);
+    expect(errors[0].message).toContain('"first: 1"');
+  }),
+);
+
+test("what a query reads delays the tenant's next one, but does not fail it", () =>
+  withTickets({ labels: 7, quota: { costPerSecond: 40 } }, async ({ ask }) => {
+    expect((await ask(page('labels { nodes { name } }'))).errors).toBeUndefined();
+    expect((await ask('{ ticket(id: "t0") { id } }')).errors[0].extensions.quota).toBe(
+      'costPerSecond',
+    );
+  }));
+
+test('a result that is too large neither hides a write nor ends a subscription', () =>
+  withTickets({ labels: 1 }, async ({ ask, follow, label, put }) => {
+    await label('many', 120, 1);
+    const ticket = 'ticket { labels(first: 200) { nodes { id } } }';
+    const events = await follow(
+      `subscription { ticketsChanged { ... on TicketChanged { ${ticket} } } }`,
+    );
+    const next = async () => {
+      const { value } = await events.next();
+      return value.errors?.[0].message ?? value.data.ticketsChanged.ticket ?? next();
+    };
+    await events.next();
+    const { data, errors } = await ask(
+      `mutation { updateTicket(id: "t0", input: { title: "a" }) { id ${ticket} } }`,
+    );
+    expect(data.updateTicket).toEqual({ id: 't0', ticket: null });
+    expect(errors[0].message).toMatch(/^The mutation has run.*cost is too high/);
+    expect(errors[0].extensions.outcome).not.toBe('NONE');
+    expect(await next()).toMatch(/cost is too high/);
+    await put('Ticket', 't1', { title: 'b' });
+    expect((await next()).labels.nodes).toHaveLength(1);
+    await events.return();
+  }));
+
+test('the whole records that the client selects cost nothing more', () =>
+  withTickets({ labels: 2 }, async ({ ask, compiled: { models } }) => {
+    const selections = new RecordSelections(new ModelCatalog({ version: 1, models }));
+    for (const query of [
+      page('labels { nodes { ticket { id } } }'),
+      page('labels { edges { cursor } totalCount }'),
+      page('labels { pageInfo { hasNextPage } }'),
+      page('labels { ... on LabelConnection { nodes { id } } }'),
+      'mutation { updateTicket(id: "t0", input: { title: "a" }) { id } }',
+    ]) {
+      const { cost, errors } = await ask(print(selections.extend(parse(query))));
+      expect([query, cost, errors]).toEqual([query, (await ask(query)).cost, undefined]);
+    }
+  }));
