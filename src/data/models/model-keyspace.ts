@@ -44,7 +44,7 @@ function wordIndexOf(field: Field): KeyspaceIndex {
 }
 
 /** A GraphQL name has no character that a JSON Pointer would escape. */
-function pointerTo({ name, type }: Field): string {
+export function pointerTo({ name, type }: Field): string {
   return type.kind === 'list' ? `/${name}/*` : `/${name}`;
 }
 

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import { badInput, StoreError } from '../../../base/errors.ts';
+import { detached } from '../../../base/runtime/detached.ts';
 import { evictedError, type FeedMemory, type Holding } from '../../../data/feed/feed-memory.ts';
 import { VisibleKeys } from '../../../data/feed/live/visible-keys.ts';
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
@@ -17,7 +18,7 @@ import { randomScale } from '../store/index-scan-limit.ts';
 import type { UserRequest } from '../user-request.ts';
 import { LookupFeeds, type LookupFeed } from './lookup-feeds.ts';
 import { ScheduledKeys } from './scheduled-keys.ts';
-import type { Watched } from './watched.ts';
+import type { Rows, Watched } from './watched.ts';
 
 /** LEFT: the user could see the key before this change. UNKNOWN: the key is hidden now, and may have been visible. */
 export type Visibility = 'VISIBLE' | 'LEFT' | 'HIDDEN' | 'UNKNOWN';
@@ -152,7 +153,12 @@ export class View {
     if (this.#looksUp && !this.#readsTime) await this.#narrowFeeds();
     if (this.isDecided) return;
     try {
-      await this.#scan(this.#candidates.filter(needsRows));
+      const candidates = this.#candidates.filter(needsRows);
+      if (candidates.length > 0 && (await this.#scanOwnRows())) return;
+      const isIndex = this.#watched.kind === 'index';
+      // See `IndexScanLimit` for why an index whose bounds the user chooses has no fixed limit.
+      const scale = isIndex ? randomScale(this.request.deps.coordinator.random) : 1;
+      await this.#scan(this.#watched.readRows(this.request, candidates), isIndex, scale);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       // A subscription at ONE keeps working without a quorum.
@@ -320,21 +326,35 @@ export class View {
     return isLikely && this.#settle(() => allows(this.request));
   }
 
-  async #scan(candidates: readonly Candidate[]): Promise<void> {
+  /** Returns false if the rules choose no index, or if it cannot be read. */
+  async #scanOwnRows(): Promise<boolean> {
+    const rows = this.#watched.readOwnRows?.(this.request);
+    if (!rows) return false;
+    try {
+      await this.#scan(rows, true, 1);
+      return true;
+    } catch (error) {
+      const code = error instanceof StoreError && error.code;
+      if (code === 'INDEX_BUILDING' || code === 'BAD_USER_INPUT') return false;
+      throw error;
+    }
+  }
+
+  /** `scale` is the part of the limits to use. */
+  async #scan(rows: Rows, isIndex: boolean, scale: number): Promise<void> {
     const { request } = this;
-    const isIndex = this.#watched.kind === 'index';
-    // See `IndexScanLimit` for why an index has no fixed limit.
-    const scale = isIndex ? randomScale(request.deps.coordinator.random) : 1;
-    let [scanned, lastKey] = [0, ''];
-    for await (const { entries, isLast } of this.#watched.readRows(request, candidates)) {
+    const scanned = new Set<string>();
+    let lastKey = '';
+    for await (const { entries, isLast } of rows) {
       const verdicts = await this.#settle(() => entries.map((row) => request.allows('READ', row)));
       for (const [index, entry] of entries.entries())
         if (verdicts[index]) this.#visible.record(entry.key, true);
         else this.#schedule(entry);
-      scanned += entries.length;
+      // The ranges of several indexes can overlap.
+      for (const { key } of entries) scanned.add(detached(key));
       lastKey = entries.at(-1)?.key ?? lastKey;
       if (this.#hasTooManyLookups(scale)) return this.#dropLookups();
-      if (scanned < scale * maxSeedRows) continue;
+      if (scanned.size < scale * maxSeedRows) continue;
       if (isIndex || !isLast) this.#visible.truncateAfter(isIndex ? '' : lastKey);
       return;
     }

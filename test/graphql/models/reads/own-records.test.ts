@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { admin, user, withModels } from '../support.ts';
 
 const mine = 'value.owner == auth.sub';
@@ -95,3 +95,22 @@ test("the keyspace's rules count, and not those of a schema that is being replac
     ];
     expect(idsOf((await run('{ notes { nodes { id } } }', { as })).data.notes)).toBe('n4 n5');
   }));
+
+test('a subscription learns from the indexes which records its user can see', () =>
+  withModels(
+    sdl({ when: `${mine} || auth.sub in value.members` }),
+    async ({ put, follow, world }) => {
+      await fill(put);
+      const range = jest.spyOn(world.gateways[0].assembled.store, 'range');
+      const query = 'subscription { notesChanged { __typename ... on NoteLeft { id } } }';
+      const events = await follow(query, { as });
+      const first = events.next();
+      await world.sleep(2_000);
+      for (const id of ['n1', 'n2', 'n0']) await put('Note', id, { owner: 'eve' });
+      expect((await first).event).toEqual({ __typename: 'NoteLeft', id: 'n0' });
+      await put('Note', 'n4', { owner: 'eve' });
+      expect((await events.next()).event).toEqual({ __typename: 'NoteLeft', id: 'n4' });
+      expect(range).not.toHaveBeenCalled();
+      await events.close();
+    },
+  ));
