@@ -18,10 +18,6 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: 'How long a backup pauses writes',
     options: '[KEYS (10000)] [ROUNDS (5)]',
   },
-  counts: {
-    summary: 'The memory of a count or sum, and the latency of a get beside it',
-    options: '[RECORDS (50000)]',
-  },
   flood: {
     summary: 'The longest tick and the largest heap of a small gateway during bursts',
     options: '',
@@ -42,6 +38,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: "Completed work, another tenant's latency and recovery at three times capacity",
     options:
       '[--only get,list,transaction] [--factor 3] [--seconds 12] [--connections 4000] [--profile DIRECTORY]',
+  },
+  queries: {
+    summary: 'The CPU time of own lists, counts, searches and filters, as a model grows',
+    options:
+      '[--match REGEXP] [--rounds 3] [--seconds 1] [--warm-up 3] [--profile DIRECTORY] [RECORDS (100000 1000000)]...',
   },
   regions: {
     summary: 'The latency of each level, in one region and in two',

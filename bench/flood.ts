@@ -7,7 +7,7 @@ import { floods, prepareFloods, startSmallGateway } from '../test/support/floods
 import { defaultTimeouts } from '../test/support/timeouts.ts';
 import { postJson } from './harness/post.ts';
 
-const meter = new URL('flood/meter.ts', import.meta.url);
+const meter = new URL('harness/meter.ts', import.meta.url);
 const gateway = await startSmallGateway({
   nodeOptions: `--import=${meter.href}`,
   timeouts: defaultTimeouts,

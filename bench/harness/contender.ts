@@ -53,6 +53,9 @@ export interface Running {
   readonly secrets?: readonly string[];
   /** Processes to measure, including their children. */
   readonly pids: () => readonly number[];
+  /** Only Quorate has these two. See `Server.output`. */
+  readonly output?: () => string;
+  readonly databaseUrls?: readonly string[];
   /** Sends transactions, if the contender has them. */
   readonly bank?: Bank | undefined;
   /** Starts a second server on the same databases, whose read cache has this size. It also stops with the first. */

@@ -5,6 +5,8 @@ export interface Server {
   readonly pid: number;
   /** The text captured by the `ready` pattern. */
   readonly captured: string;
+  /** Returns the end of what the server has printed since it was ready. */
+  readonly output: () => string;
   stop(): Promise<void>;
 }
 
@@ -18,10 +20,16 @@ export async function startServer(
   const kill = (): void => void child.kill('SIGKILL');
   process.once('exit', kill);
   const captured = await readiness(child, options.ready);
+  let printed = '';
+  child.stdout.on(
+    'data',
+    (chunk: Buffer) => (printed = (printed + chunk.toString()).slice(-20_000)),
+  );
   const gone = new Promise<void>((resolve) => child.once('close', () => resolve()));
   return {
     pid: child.pid ?? 0,
     captured,
+    output: () => printed,
     async stop() {
       process.off('exit', kill);
       child.kill('SIGTERM');

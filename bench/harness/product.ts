@@ -21,6 +21,8 @@ export interface ProductOptions {
   readonly workers?: number;
   /** Extra environment variables, such as `QUORATE_FAST_LANE=off`. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Further settings of the gateway. */
+  readonly settings?: object;
   /** Number of tenants, each with its own keyspace and credential. */
   readonly tenants?: number;
   /** Preloads only the LWW keyspace. */
@@ -50,7 +52,7 @@ export function product(options: ProductOptions = {}): Contender {
     description: `quorate serve${workers > 1 ? ` --workers ${workers}` : ''}, ${replicas} Postgres, N=3`,
     async start(workplace) {
       const databases = await startReplicas(join(workplace.directory, 'data'), options);
-      const config = configOf(databases.replicas, options);
+      const config = { ...configOf(databases.replicas, options), ...options.settings };
       const server = await serve(config, options, workplace);
       const servers = [server];
       const origin = server.captured;
@@ -65,8 +67,10 @@ export function product(options: ProductOptions = {}): Contender {
           level: 'LINEARIZABLE',
         });
       await send(origin, 0, { query: createRegisters });
-      const runningOf = ({ captured, pid }: Server): Running => ({
+      const runningOf = ({ captured, pid, output }: Server): Running => ({
         origin: captured,
+        output,
+        databaseUrls: databases.replicas.map(({ url }) => url),
         tenants,
         operations: productTemplates,
         pids: () => [pid, ...databases.pids()],
