@@ -61,7 +61,11 @@ function allowedValues(column: Column, filter: Filter): Choice['values'] | undef
   return [...new Map(values.map((one) => [comparable(one, filter), one])).values()];
 }
 
+/** Each scan of each parent copies its operands, so longer ones are left to the filter. */
+const maxIndexedOperand = 8_192;
+
 function isEncodable(value: Scalar): boolean {
+  if (typeof value === 'string' && value.length > maxIndexedOperand) return false;
   return typeof value === 'string' ? value.isWellFormed() : Math.abs(+value) < Number.MAX_VALUE;
 }
 

@@ -210,13 +210,14 @@ interface Tables {
 let loaded: Tables | undefined;
 
 function loadTables(): Tables {
-  const classes = parseTable(generated.combiningClasses);
+  const classes = new Uint8Array(0x20000);
+  for (const [code, [value = 0]] of parseTable(generated.combiningClasses)) classes[code] = value;
   const pairs = parseTable(generated.composites);
   const composites = new Map<number, Map<number, number>>();
   for (const [code, [first = 0, second = 0]] of pairs)
     composites.set(second, (composites.get(second) ?? new Map<number, number>()).set(first, code));
   return {
-    classOf: (code) => classes.get(code)?.[0] ?? 0,
+    classOf: (code) => classes[code] ?? 0,
     decompositions: new Map([...pairs, ...parseTable(generated.excludedComposites)]),
     composites,
     foldings: parseTable(generated.foldings),

@@ -246,6 +246,9 @@ test('a text is accepted up to its limit, and refused with the limit beyond it',
         },
       ]);
     }
+    const searches = Array(17).fill(`{ title: { matches: "${'a'.repeat(1_000)}" } }`);
+    const { errors } = await run(`{ posts(where: { or: [${searches}] }) { totalCount } }`);
+    expect(errors[0].message).toContain('in its searches (limit 16384)');
   }));
 
 test('the last of many conditions on a long value decides', () =>

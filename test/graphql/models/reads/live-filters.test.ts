@@ -272,3 +272,23 @@ describe('after random writes and reconnects', () => {
     },
   );
 });
+
+test.each(['BUI', 'build h', '猫'])(
+  "a USER's search for %s follows the words of a record",
+  (search) =>
+    withSubscriber(
+      { where: `{ title: { matches: "${search}" } }`, as: ada },
+      async ({ step }) => {
+        for (const [title, events] of [
+          ['Fix it', ''],
+          ['Buíld a house 小猫', '+open'],
+          ['猫 builders build huts'.padEnd(100_000), '+open'],
+          ['Rebuild', '-open'],
+          ['Build huts 猫', '+open'],
+          ['hidden', '-open'],
+        ])
+          expect(await step('Task', 'open', task({ title }))).toBe(events);
+      },
+      { schema: sdl.replace('title: String!', '$& @searchable') },
+    ),
+);

@@ -16,6 +16,8 @@ export const queryLimits = {
   textBytes: 1_048_576,
   /** The operand of one `matches`. */
   searchCharacters: 1_000,
+  /** All searches in one `where`, in UTF-8. Splitting them into words costs far more than comparing. */
+  searchBytes: 16_384,
   /** The elements of `orderBy`, and of a grouping's `by`. */
   fields: 8,
 } as const;
@@ -29,6 +31,7 @@ export function checkFilterSize(where: unknown, argument: string): void {
   let objects = 0;
   let values = 0;
   let textBytes = 0;
+  let searchBytes = 0;
   const tooLarge = (problem: string, limit: number, advice: string): StoreError =>
     badInput(`Argument "${argument}" ${problem} (limit ${limit}). ${advice}`, argument, { limit });
   const visitText = (text: string, operator?: string): void => {
@@ -42,6 +45,13 @@ export function checkFilterSize(where: unknown, argument: string): void {
     const bytes = Buffer.byteLength(text);
     if (bytes > operandBytes)
       throw tooLarge(`has a string that is too long: ${bytes} bytes`, operandBytes, 'Shorten it.');
+    if (operator === 'matches') searchBytes += bytes;
+    if (searchBytes > queryLimits.searchBytes)
+      throw tooLarge(
+        'has too many bytes in its searches',
+        queryLimits.searchBytes,
+        'Search for fewer words.',
+      );
     textBytes += bytes;
     if (textBytes > queryLimits.textBytes)
       throw tooLarge('has too many bytes of text', queryLimits.textBytes, 'Split the query.');
