@@ -260,9 +260,12 @@ test('find reads pages in both directions, and skips empty ones', async () => {
   expect(await pagesOf({})).toEqual(['b', 'e', 'f']);
 });
 
-test("a list follows a model's index that ignores case", async () => {
+test.each([
+  ['case', '', 'Mark'],
+  ['accents', '(ignoreAccents: true)', 'Márk'],
+])("a list follows a model's index that ignores %s", async (_what, args, added) => {
   const sdl = `type Person @model @index(name: "byName", fields: ["name"]) {
-    id: ID!  name: String! @caseInsensitive
+    id: ID!  name: String! @caseInsensitive${args}
   }`;
   await finish(world.gateway.push('ann', sdl));
   for (const [key, name] of Object.entries({ a: 'MARY', b: 'marc', c: 'Max' }))
@@ -273,7 +276,7 @@ test("a list follows a model's index that ignores case", async () => {
   }));
   expect(keysOf(page.now.list)).toBe('ba');
   world.network.cut();
-  void page.now.d.set({ name: 'Mark' });
+  void page.now.d.set({ name: added });
   await pass(100);
   expect(keysOf(page.now.list)).toBe('bda');
 });

@@ -85,6 +85,22 @@ export interface IndexOptions {
 }
 
 /** It is not part of `findQuery`, which older gateways and existing lists of trusted documents must keep accepting. */
+export const indexAccentsQuery: TypedDocumentNode<IndexOptions, { keyspace: string }> = gql`
+  query QuorateIndexAccents($keyspace: String!) {
+    keyspace(name: $keyspace) {
+      id
+      indexes {
+        name
+        caseInsensitiveFields
+        accentInsensitiveFields
+        decimalFields
+        defaults
+      }
+    }
+  }
+`;
+
+/** For gateways without `ignoreAccents`. */
 export const indexOptionsQuery: TypedDocumentNode<IndexOptions, { keyspace: string }> = gql`
   query QuorateIndexOptions($keyspace: String!) {
     keyspace(name: $keyspace) {
@@ -99,7 +115,7 @@ export const indexOptionsQuery: TypedDocumentNode<IndexOptions, { keyspace: stri
   }
 `;
 
-/** The part of `indexOptionsQuery` that the previous release knows. */
+/** For gateways without decimals and indexed defaults. */
 export const indexCasesQuery: TypedDocumentNode<IndexOptions, { keyspace: string }> = gql`
   query QuorateIndexCases($keyspace: String!) {
     keyspace(name: $keyspace) {

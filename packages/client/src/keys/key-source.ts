@@ -26,6 +26,7 @@ import {
 import {
   findQuery,
   findSubscription,
+  indexAccentsQuery,
   indexCasesQuery,
   indexOptionsQuery,
   withKeyPrefix,
@@ -211,9 +212,9 @@ export class KeySource implements Source<EntryNode> {
     });
   }
 
-  /** Returns undefined if the gateway refuses both documents, because it is older or requires trusted ones. */
+  /** Returns undefined if the gateway refuses every document, because it is older or requires trusted ones. */
   async #readIndexOptions(keyspace: string): Promise<IndexOptions | undefined> {
-    for (const query of [indexOptionsQuery, indexCasesQuery])
+    for (const query of [indexAccentsQuery, indexOptionsQuery, indexCasesQuery])
       try {
         return await this.#transport.request(query, { keyspace });
       } catch (error) {

@@ -1,5 +1,5 @@
 /** Selects and orders entries as a gateway's index does, so that a list can place a value before the gateway has it. */
-import { foldCase } from './fold-case.ts';
+import { foldAccents, foldCase } from './fold-case.ts';
 import { parsePointer } from './json-pointer.ts';
 import { compareKeys } from './key-order.ts';
 
@@ -37,6 +37,7 @@ const maxTermBytes = 1_024;
 /** The options that a model gives an index's fields, as the API's `Index` describes them. */
 export interface FieldOptions {
   readonly caseInsensitiveFields?: readonly string[] | undefined;
+  readonly accentInsensitiveFields?: readonly string[] | undefined;
   readonly decimalFields?: readonly string[] | undefined;
   readonly defaults?: readonly FieldDefault[] | undefined;
 }
@@ -56,7 +57,12 @@ interface Path {
 export function createMatcher(
   fields: readonly string[],
   conditions: Conditions,
-  { caseInsensitiveFields = [], decimalFields = [], defaults = [] }: FieldOptions = {},
+  {
+    caseInsensitiveFields = [],
+    accentInsensitiveFields = [],
+    decimalFields = [],
+    defaults = [],
+  }: FieldOptions = {},
 ): Matcher {
   const paths = fields.map((pointer) => ({
     names: parsePointer(pointer),
@@ -66,6 +72,7 @@ export function createMatcher(
     const field = fields[at] ?? '';
     if (typeof value !== 'string') return encode(value);
     if (decimalFields.includes(field) && numberPattern.test(value)) return encodeNumber(value);
+    if (accentInsensitiveFields.includes(field)) return encode(foldAccents(value));
     return encode(caseInsensitiveFields.includes(field) ? foldCase(value) : value);
   };
   const isSelected = createFilter(conditions, encodeAt);
