@@ -182,6 +182,33 @@ describe('a count', () => {
     expect(countsOf(page)).toBe('61');
   });
 
+  test('with upTo follows edits below that number, and says nothing about the exact count at it', async () => {
+    const badge = count.replace('totalCount', 'totalCount(upTo: 5)');
+    const { client } = await open(badge);
+    const history = historyOf(client, badge, ({ list }) => list.totalCount);
+    for (const id of 'xyz') {
+      void world.mutate(client, mutations.create, { input: { id, projectId: 'p', due: 99 } });
+      await pass(1);
+      expect(history.at(-1)).toBe(5);
+      await pass(5_000);
+    }
+    expect(world.network.requests.filter(({ query }) => /totalCount(?!\()/.test(query))).toEqual(
+      [],
+    );
+    await add('w', 99);
+    await pass(5_000);
+    const { data } = await finish(client.query({ query: gql(count) }));
+    expect(data.list.totalCount).toBe(8);
+    for (const id of 'wxyzf') await run(mutations.update, { id, input: { due: 1 } });
+    await pass(5_000);
+    expect(history).toEqual([4, 5, 3]);
+    const invalid = await open(badge.replace('5', '0'), {}, client);
+    expect(invalid.now.error?.message).toMatch(/upTo/);
+    await add('v', 99);
+    await pass(5_000);
+    expect(history.at(-1)).toBe(4);
+  });
+
   test('does not keep its last value once a gateway refuses to count', async () => {
     const page = await open(count);
     world.network.fate = () => ({ code: 'LIMIT_EXCEEDED' });

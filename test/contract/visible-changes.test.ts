@@ -214,7 +214,7 @@ async function dropKeyspace() {
 /** The methods that only read, or write other tables. */
 const others =
   `ping close read readMany readDigests scan scanMany pageDigest pageDigests pollChanges history claimNumber raiseFence
-  readIndexes readTerms countEntries listIntents listDeadCells listTombstones bucketDigests keyDigests copyOut
+  readIndexes readTerms countEntries countRows listIntents listDeadCells listTombstones bucketDigests keyDigests copyOut
   sampleSizes summarizeKeyspaces claimRepair reportRepair putHint claimHints removeHints countHints hasHintFor expireHints openBarrier`.split(
     /\s+/,
   );

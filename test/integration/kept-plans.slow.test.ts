@@ -23,6 +23,7 @@ import {
   scanKind,
   pageDigestKind,
 } from '../../src/replication/replica/postgres/calls/scan-calls.ts';
+import { countKind } from '../../src/replication/replica/postgres/calls/count-calls.ts';
 import { systemClock as clock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster } from '../support/cluster.ts';
 
@@ -62,6 +63,15 @@ const indexed = { tenant: 't', storageName: 'indexed' };
 const withTerms = { ref: { ...ref, ...indexed }, terms: { version: 1, terms: ['1:new'] } };
 const entryPage = { ...page, ...indexed, index: '1', from: '1:3' };
 const backfilled = { ...indexed, version: 1, after: '', scanned: 1 };
+const termsFrom = (groupAfter) => ({
+  indexes: ['1'],
+  ranges: [{ from: '1:3', to: '1;', groupAfter }],
+  doubtful: [],
+});
+function countOf(given) {
+  const request = { ...page, nowMs: 1, except: [], bucketing: { arcs: 1 }, ...given };
+  return [countKind(request), request];
+}
 
 const calls = {
   read: [wholeRead, { refs: [ref] }],
@@ -96,6 +106,10 @@ const calls = {
     }),
   ],
   countEntries: [indexes.countEntriesKind({ ...indexed, from: '1:3', to: '1;', limit: 10 })],
+  count: countOf(scope),
+  'count by terms': countOf({ ...indexed, terms: termsFrom() }),
+  'count by entries': countOf({ ...indexed, terms: termsFrom(), maxEntries: 20 }),
+  groups: countOf({ ...indexed, terms: termsFrom('1:'), maxEntries: 20 }),
   buckets: [digests.bucketsKind({ ...scope, tokens, bucketing: { arcs: 256 } })],
   keyDigests: [digests.keysKind({ ...scope, tokens: [tokens], limit: 10 })],
   sampleSizes: [sampleKind([{ ...scope, start: 5, limit: 10, listsKeys: true }])],

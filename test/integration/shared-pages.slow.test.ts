@@ -38,7 +38,9 @@ test("a second replica's copy of shared pages does not count toward the request'
       await edge.cluster.query(`replica-${replica}`, 'delete from cells where key = $1', [
         `t${board}-${replica}`,
       ]);
-    const { boards } = await ask('{ boards(first: 60) { nodes { tasks { totalCount } } } }');
+    const { boards } = await ask(
+      '{ boards(first: 60) { nodes { tasks(where: { text: { isNull: false } }) { totalCount } } } }',
+    );
     expect(boards.nodes).toEqual(Array(60).fill({ tasks: { totalCount: 6 } }));
   }
 }, 90_000);

@@ -3,7 +3,7 @@ import { toStore } from '../../src/data/service/store-layer.ts';
 
 const kindsOf = {
   read: ['get', 'getEach', 'getMany', 'snapshot'],
-  scan: ['range', 'find', 'findEach', 'conflicts'],
+  scan: ['range', 'find', 'findEach', 'count', 'conflicts'],
   write: [
     'put',
     'update',

@@ -66,6 +66,7 @@ export type CallName =
   | 'installIndexes'
   | 'readTerms'
   | 'writeTerms'
+  | 'countRows'
   | 'countEntries';
 
 /**
@@ -89,7 +90,7 @@ export type CallFault =
 
 const readCalls: readonly CallName[] = [
   ...(['read', 'scan', 'sum', 'poll', 'ping', 'digests', 'gone', 'intents'] as const),
-  ...(['readIndexes', 'readTerms', 'countEntries'] as const),
+  ...(['readIndexes', 'readTerms', 'countEntries', 'countRows'] as const),
 ];
 
 /** A recorded call. */
@@ -276,6 +277,8 @@ export class FaultyReplica implements Replica {
     this.#act('readTerms', undefined, options, () => this.inner.readTerms(request));
   writeTerms: Replica['writeTerms'] = (batch, options) =>
     this.#act('writeTerms', undefined, options, () => this.inner.writeTerms(batch));
+  countRows: Replica['countRows'] = (request, options) =>
+    this.#act('countRows', undefined, options, () => this.inner.countRows(request));
   countEntries: Replica['countEntries'] = (request, options) =>
     this.#act('countEntries', undefined, options, () => this.inner.countEntries(request));
   raiseFence(epoch: number, options: CallOptions): Promise<void> {

@@ -6,6 +6,7 @@ import type { Clock } from '../../base/runtime/clock.ts';
 import { forEachWithRoom } from '../../base/runtime/limiter.ts';
 import { isOverloaded, minConcurrentPages } from '../../data/service/read/find.ts';
 import type { IndexQuery, PageArguments } from '../../data/service/indexes/index-api.ts';
+import type { CountArguments, Counted } from '../../data/service/count/count-api.ts';
 import { withTimeLeft } from '../../data/service/call.ts';
 import type { KeyReadFlags, ScanFlags } from '../../data/service/request-flags.ts';
 import { joinTokens } from '../../data/service/join-tokens.ts';
@@ -164,6 +165,36 @@ export class QueryReads {
   /** Returns the keys that may have moved past the watched scans, or undefined if these must start again. */
   changedKeys(watch: ScanWatch): Promise<readonly string[] | undefined> {
     return watch.changedKeys(this.#times.deadlineMs);
+  }
+
+  /** Returns whether the store has counted each query. It has not if an index is unavailable, which a read reports. */
+  async count(
+    {
+      add,
+      ...args
+    }: Pick<CountArguments<Entry>, 'queries' | 'upTo'> & {
+      add: (query: number, matches: Counted<Entry>) => Exhausted | undefined;
+    },
+    context: ReadContext,
+  ): Promise<readonly boolean[] | Stop> {
+    const addOrStop = (query: number, matches: Counted<Entry>): void => {
+      const stop = add(query, matches);
+      if (stop) throw new Interruption(stop);
+    };
+    const request = {
+      ...args,
+      kind: 'count',
+      keyspace: context.model.name,
+      add: addOrStop,
+    } as const;
+    try {
+      const result = await this.#deps.store.scan(this.#callFor(context), request);
+      return result ? this.#record(result, context).counted : [];
+    } catch (error) {
+      if (error instanceof Interruption) return error.reason;
+      if (isIndexProblem(error)) return [];
+      throw error;
+    }
   }
 
   /** Returns the receipt and session of all reads. If there was none, an empty one checks the options and gives both. */

@@ -5,6 +5,7 @@ import type { Index } from '../../data/metadata/indexes/index-record.ts';
 import type { Principal } from '../../security/tenancy/principal.ts';
 import type { ScanBudget } from './budget.ts';
 import type { Execution } from './execution.ts';
+import type { PlanReports } from './plan-reports.ts';
 import type { QueryReads, ReadDeps } from './reads.ts';
 
 export interface QueryRunnerDeps extends ReadDeps {
@@ -27,6 +28,7 @@ export interface Run {
   readonly model: Model;
   readonly reads: QueryReads;
   readonly execution: Execution;
+  readonly reports: PlanReports;
   /** The model's indexes, as its keyspace has them. */
   readonly stored: readonly Index[];
   readonly indexes: readonly ModelIndex[];

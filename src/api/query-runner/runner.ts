@@ -115,7 +115,7 @@ async function attempt<Result>(
       restarts: retries.restarts,
     });
     try {
-      const run = { deps, budget, memory, model, reads, execution, stored, indexes };
+      const run = { deps, budget, memory, model, reads, execution, reports, stored, indexes };
       const outcome = await work(run);
       if (!isStop(outcome)) return outcome;
       const error = retries.after(outcome, run);

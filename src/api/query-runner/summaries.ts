@@ -5,6 +5,7 @@ import { detached } from '../../base/runtime/detached.ts';
 import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import type { StoreResult } from '../../data/service/store.ts';
 import { forEachMatch, type Planned, type Task } from './task.ts';
+import { countOnReplicas } from './replica-counts.ts';
 import { isStop, outOfMemory, outOfRecords, type Stop } from './stops.ts';
 import type { Run } from './run.ts';
 
@@ -12,6 +13,8 @@ export type SummaryResult = GroupedSummary & StoreResult;
 
 /** A count that needs no values may pass more records: most if it need not even remember their IDs. */
 const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
+/** A lower `upTo` is the size of the first read. */
+const maxFirstSize = 100;
 
 export async function readSummaries(
   run: Run,
@@ -21,8 +24,17 @@ export async function readSummaries(
   const { deps, model, execution, reads } = run;
   const planned = await execution.plan(model, queries, 'ignored');
   if (isStop(planned)) return planned;
-  const parts = planned.map((one) => startSummary(run, one, request));
-  const tasks = parts.map(({ task }) => task);
+  const limits = {
+    maxCandidates: deps.maxScannedRecords,
+    hold: (bytes: number) => run.memory.resize(bytes),
+  };
+  const createSummarizer = () => new Summarizer(model.shape, request, limits);
+  const counted = await countOnReplicas(run, planned, request, createSummarizer);
+  if (isStop(counted)) return counted;
+  const parts = planned.map((one) => ({ one, summarizer: counted.get(one) ?? createSummarizer() }));
+  const tasks = parts
+    .filter(({ one }) => !counted.has(one))
+    .map(({ one, summarizer }) => summaryTask(run, one, request, summarizer));
   const stop = await execution.run(model, tasks);
   if (stop) return stop;
   const shared = await reads.finish(model);
@@ -33,16 +45,13 @@ export async function readSummaries(
   }));
 }
 
-function startSummary(
-  { deps, model, budget, memory }: Run,
+function summaryTask(
+  { budget, memory }: Run,
   planned: Planned,
   request: SummaryRequest,
-): { task: Task; summarizer: Summarizer } {
+  summarizer: Summarizer,
+): Task {
   const { scans } = planned.plan;
-  const summarizer = new Summarizer(model.shape, request, {
-    maxCandidates: deps.maxScannedRecords,
-    hold: (bytes) => memory.resize(bytes),
-  });
   // Otherwise a record can be in two scans, or move ahead of one.
   const seen = scans.length === 1 && scans[0]?.isStable ? undefined : new Set<string>();
   const remember = (id: string): boolean => {
@@ -60,8 +69,15 @@ function startSummary(
     const advice = 'A record counts once for each of its groups, so narrow "where".';
     return { ...outOfRecords, advice };
   });
+  const { upTo = Infinity } = request;
+  const task = {
+    ...all,
+    next: () => (summarizer.count < upTo ? all.next() : []),
+    has: (id: string) => summarizer.count >= upTo || seen?.has(id) === true,
+    ...(upTo < maxFirstSize && { firstSize: upTo }),
+  };
   const isCount = request.aggregates.length === 0 && !request.groupBy;
-  if (!isCount || scans.some(({ isExact }) => !isExact)) return { task: all, summarizer };
+  if (!isCount || scans.some(({ isExact }) => !isExact)) return task;
   const keyWeight = seen ? keyWeights.remembered : keyWeights.forgotten;
-  return { task: { ...all, keyWeight }, summarizer };
+  return { ...task, keyWeight };
 }

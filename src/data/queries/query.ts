@@ -71,6 +71,8 @@ export interface SummaryRequest {
   readonly aggregates: readonly Aggregate[];
   /** If set, there is also one summary for each combination of these fields' values. A list counts each element. */
   readonly groupBy?: readonly Path[] | undefined;
+  /** A positive number at which the count stops. Only for a request without aggregates and groups. */
+  readonly upTo?: number | undefined;
   /** The lists of these groups to return. */
   readonly groupLists?: readonly GroupList[] | undefined;
 }

@@ -63,20 +63,26 @@ export class Summarizer {
     this.#total.add(row);
     const keys = this.#keysOf(row);
     for (const key of keys) {
-      const folded = key.map((value, at) => comparable(value, this.#collations[at]));
-      const id = JSON.stringify(folded);
-      const group = this.#groups.get(id) ?? this.#startGroup(id, folded, key);
-      if (!group) return undefined;
-      // Of several spellings, a group shows the lowest.
-      if (compareKeys(key, group.key) < 0) group.key = key;
-      if (!this.#limits.hold(group.totals.add(row))) return undefined;
+      const group = this.#groupOf(key);
+      if (!group || !this.#limits.hold(group.totals.add(row))) return undefined;
     }
     return keys.length;
   }
 
-  /** Adds records without their values. The request must have no aggregates or groups. */
+  /** Adds records without their values, and to no group. The request must have no aggregates. */
   addCount(records: number): void {
     this.#total.count += records;
+  }
+
+  /** Puts records from `addCount` into a group. Returns false if memory was refused, and throws like `add`. */
+  addToGroup(key: SortKey, records: number): boolean {
+    const group = this.#groupOf(key);
+    if (group) group.totals.count += records;
+    return group !== undefined;
+  }
+
+  get count(): number {
+    return Math.min(this.#total.count, this.#request.upTo ?? Infinity);
   }
 
   result(): GroupedSummary {
@@ -91,7 +97,17 @@ export class Summarizer {
       orders.set(name, sorted);
       return sorted.slice(0, list.first).map(({ key, totals }) => ({ key, ...totals.result() }));
     });
-    return { ...this.#total.result(), groupLists };
+    return { ...this.#total.result(), count: this.count, groupLists };
+  }
+
+  #groupOf(key: SortKey): OpenGroup | undefined {
+    const folded = key.map((value, at) => comparable(value, this.#collations[at]));
+    const id = JSON.stringify(folded);
+    const group = this.#groups.get(id) ?? this.#startGroup(id, folded, key);
+    if (!group) return undefined;
+    // Of several spellings, a group shows the lowest.
+    if (compareKeys(key, group.key) < 0) group.key = key;
+    return group;
   }
 
   #startGroup(id: string, folded: SortKey, key: SortKey): OpenGroup | undefined {

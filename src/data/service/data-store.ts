@@ -4,6 +4,7 @@ import { AttemptConfirmer } from '../../replication/coordinator/write/attempt-co
 import { CachedReader } from './cache/cached-reader.ts';
 import type { ReadCache } from './cache/read-cache.ts';
 import type { Cluster } from '../metadata/cluster/cluster.ts';
+import { count } from './count/count.ts';
 import { HealthCheck } from './health/health-check.ts';
 import type { Directory } from '../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
@@ -97,6 +98,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     range: (call, request) => range(deps, call, request),
     find: (call, request) => find(deps, call, request),
     findEach: (call, request) => findEach(deps, call, request),
+    count: (call, request) => count(deps, call, request),
     conflicts: (call, request) => findConflicts(deps, call, request),
     put: (call, request) => writeOne(writeDeps, call, request),
     update: (call, request) => writeOne(writeDeps, call, request),

@@ -20,6 +20,7 @@ const methodOf: Readonly<Record<Kind, keyof Data>> = {
   range: 'scan',
   find: 'scan',
   findEach: 'scan',
+  count: 'scan',
   conflicts: 'scan',
   put: 'write',
   update: 'write',

@@ -21,6 +21,7 @@ import type {
   SkippedKeysArguments,
   VerifyArguments,
 } from './indexes/index-api.ts';
+import type { CountArguments } from './count/count-api.ts';
 import type { Index } from '../metadata/indexes/index-record.ts';
 import type {
   Keyspace,
@@ -166,6 +167,8 @@ export interface FindEachResult {
   /** Covers all the pages. */
   readonly session: string;
 }
+/** `counted` is false for a query that a USER's rules do not decide, whose matches must be discarded. Undefined stands for all. */
+export type CountResult = (StoreResult & { readonly counted: readonly boolean[] }) | undefined;
 export interface StoreWriteResult extends EntryResult {
   readonly writeId: string;
   /** The number of live versions that a LINEARIZABLE write replaced although its context had not seen them. */
@@ -404,6 +407,8 @@ interface Scans {
   find: Operation<FindArguments & IndexFlags & FeedFlags, RangeResult>;
   /** Runs several queries of one index under one deadline. It fails if any of them does. */
   findEach: Operation<FindEachArguments & IndexFlags, FindEachResult>;
+  /** Counts keys without returning them. Throws like `find`. */
+  count: Operation<CountArguments<Entry>, CountResult>;
   /** Lists the keys that have unreconciled concurrent values. */
   conflicts: Operation<ConflictsArguments & ValueFlags, RangeResult>;
 }

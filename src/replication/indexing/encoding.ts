@@ -71,6 +71,29 @@ export function encodePrefix(text: string): string {
 
 const maxExponent = 4_999;
 
+/** Reverses `encodeAnyScalar`. A number is rounded to a double. */
+export function decodeValue(encoded: string): string | number | boolean | null {
+  const [tag, body] = [encoded[0], encoded.slice(1, -1)];
+  if (tag === stringTag)
+    return body.replace(
+      // eslint-disable-next-line no-control-regex
+      /\ufffd\u0003(5\d{4})|\u0003(\d)/g,
+      (_, surrogate?: string, control?: string) =>
+        String.fromCharCode(Number(surrogate ?? control)),
+    );
+  if (tag === tags.null) return null;
+  if (tag === tags.zero) return 0;
+  if (tag === tags.true || tag === tags.false) return tag === tags.true;
+  const [sign, magnitude] = tag === tags.positive ? ['', body] : ['-', inverted(body)];
+  return Number(
+    `${sign}0.${magnitude.slice(4) || '1'}e${Number(magnitude.slice(0, 4)) - maxExponent}`,
+  );
+}
+
+function inverted(digits: string): string {
+  return digits.replace(/\d/g, (digit) => String(9 - Number(digit)));
+}
+
 /** Writes `0.digits * 10^exponent` as a biased exponent and the digits. A negative number has both inverted. */
 function encodeNumber(text: string, { clamps = false } = {}): string | Skipped {
   const [, sign, whole = '', fraction = '', power = '0'] = numberPattern.exec(text) ?? [];
@@ -87,7 +110,7 @@ function encodeNumber(text: string, { clamps = false } = {}): string | Skipped {
   }
   // In ASCII, "." precedes the digits and ":" follows them.
   if (sign === '') return `${tags.positive}${magnitude}.`;
-  return `${tags.negative}${magnitude.replace(/\d/g, (digit) => String(9 - Number(digit)))}:`;
+  return `${tags.negative}${inverted(magnitude)}:`;
 }
 
 /** A number with at most 15 digits and a two-digit exponent survives the round trip through a double. */

@@ -60,7 +60,7 @@ export function partitionByKeys(splitKeys: readonly string[]): KeyPartitioning {
 }
 
 /** Counts the splits that are ≤ `key`, which gives the key's partition. */
-function countAtMost(splits: readonly string[], key: string): number {
+export function countAtMost(splits: readonly string[], key: string): number {
   let low = 0;
   let high = splits.length;
   while (low < high) {

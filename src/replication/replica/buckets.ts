@@ -1,4 +1,4 @@
-import { compareKeys } from '../placement/key-order.ts';
+import { countAtMost } from '../placement/key-range.ts';
 import { RING_SIZE, tokenOf, type Token } from '../placement/token.ts';
 
 /** The tokens in [`from`, `to`). `to` is at most the ring size. */
@@ -26,8 +26,7 @@ export function bucketOf(bucketing: Bucketing, key: string): number {
     const { splitKeys, arcsPerRange: arcs } = bucketing;
     return bucketOf({ splitKeys }, key) * arcs + bucketOf({ arcs }, key);
   }
-  if ('splitKeys' in bucketing)
-    return bucketing.splitKeys.filter((split) => compareKeys(split, key) <= 0).length;
+  if ('splitKeys' in bucketing) return countAtMost(bucketing.splitKeys, key);
   const token = tokenOf(key);
   if ('divisor' in bucketing) return token % bucketing.divisor;
   return Number((BigInt(token) * BigInt(bucketing.arcs)) >> 32n);

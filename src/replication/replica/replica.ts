@@ -10,6 +10,7 @@ import type { CellTerms, IndexStore } from './index-store.ts';
 import type { IntentSource } from './intent-source.ts';
 import type { Retirement } from './retirement.ts';
 import type { RowCopy } from './row-copy.ts';
+import type { RowCounter } from './row-counter.ts';
 import type { SizeSampler } from './size-sampler.ts';
 import type { TopologyFence } from './topology-fence.ts';
 import type { WriteHistory } from './write-history.ts';
@@ -39,6 +40,7 @@ export interface Replica
     Retirement,
     RepairLeaseStore,
     RowCopy,
+    RowCounter,
     SizeSampler,
     TopologyFence,
     WriteHistory {

@@ -121,5 +121,5 @@ export function meterScans(data: Pick<Data, 'scan'>, admission: Admission): Data
 
 function pagesOf(request: ScanRequest): readonly PageArguments[] {
   if (request.kind === 'findEach') return request.queries;
-  return request.kind === 'conflicts' ? [] : [request];
+  return request.kind === 'conflicts' || request.kind === 'count' ? [] : [request];
 }

@@ -78,13 +78,15 @@ export function withModels(
 export function servicesOf({ assembled, feed }, changes) {
   const signed = withSignedWriteIds(assembled.store, assembled.signer);
   const reads = [];
-  const counted = ['get', 'getEach', 'getMany', 'range', 'find', 'findEach'].map((method) => [
-    method,
-    (caller, args, options, scope) => {
-      reads.push({ method, ...args, level: options.level });
-      return signed[method](caller, args, options, scope);
-    },
-  ]);
+  const counted = ['get', 'getEach', 'getMany', 'range', 'find', 'findEach', 'count'].map(
+    (method) => [
+      method,
+      (caller, args, options, scope) => {
+        reads.push({ method, ...args, level: options.level });
+        return signed[method](caller, args, options, scope);
+      },
+    ],
+  );
   const access = assembleAccess({
     assembled,
     store: throughShorthands({ ...signed, ...Object.fromEntries(counted) }),

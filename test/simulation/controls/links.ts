@@ -171,6 +171,7 @@ export class PassingLink implements Replica {
   installIndexes: Replica['installIndexes'] = (...args) => this.inner.installIndexes(...args);
   readTerms: Replica['readTerms'] = (...args) => this.inner.readTerms(...args);
   writeTerms: Replica['writeTerms'] = (...args) => this.inner.writeTerms(...args);
+  countRows: Replica['countRows'] = (...args) => this.inner.countRows(...args);
   countEntries: Replica['countEntries'] = (...args) => this.inner.countEntries(...args);
   raiseFence(epoch: number, options: CallOptions): Promise<void> {
     return this.inner.raiseFence(epoch, options);

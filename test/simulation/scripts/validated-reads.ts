@@ -107,7 +107,7 @@ export const keyEntersCount: Script = async (stage) => {
   const { run, reader, create } = await cast(stage);
   const conditions = [{ member: 'team', values: ['a'], isNegated: false }];
   const count = async (): Promise<void> => {
-    const options = { conditions, pageSize: 100 };
+    const options = { conditions, pageSize: 2 };
     const result = await runCount(reader.driver, run.space, reader.random, options);
     if (result) run.counts.push(result);
   };

@@ -345,6 +345,8 @@ export class Link implements Replica {
     this.#plain('readTerms', deadlineMs, (to, options) => to.readTerms(request, options));
   writeTerms: Replica['writeTerms'] = (batch, { deadlineMs }) =>
     this.#plain('writeTerms', deadlineMs, (to, options) => to.writeTerms(batch, options));
+  countRows: Replica['countRows'] = (request, { deadlineMs }) =>
+    this.#plain('countRows', deadlineMs, (to, options) => to.countRows(request, options));
   countEntries: Replica['countEntries'] = (request, { deadlineMs }) =>
     this.#plain('countEntries', deadlineMs, (to, options) => to.countEntries(request, options));
   raiseFence(epoch: number, { deadlineMs }: CallOptions): Promise<void> {

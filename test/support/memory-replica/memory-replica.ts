@@ -41,6 +41,7 @@ import {
 import { MemoryIdentity } from './memory-identity.ts';
 import { isLockChange } from '../../../src/replication/transactions/lock-changes.ts';
 import { findIntents } from './memory-intents.ts';
+import { countRows } from './memory-counts.ts';
 import { MemoryIndexes } from './memory-indexes.ts';
 import type { IndexCatalog } from '../../../src/replication/indexing/definition.ts';
 import type {
@@ -236,6 +237,16 @@ export class MemoryReplica implements Replica {
   async pageDigest(request: ScanRequest): Promise<PageDigest> {
     return toPageDigest(this.#page(request));
   }
+  countRows: Replica['countRows'] = async (request) => {
+    this.#assertNotFenced(request);
+    const { tenant, storageName, terms } = request;
+    const state = this.#indexes.stateOf(request);
+    if (terms?.indexes.some((id) => !this.isIndexReady(state, id))) throw new IndexNotReadyError();
+    return countRows(
+      rowsInRange(this.#rows.values(), { tenant, storageName, reverse: false }),
+      request,
+    );
+  };
   scanMany: Replica['scanMany'] = (requests) => Promise.all(requests.map((one) => this.scan(one)));
   pageDigests: Replica['pageDigests'] = (requests) =>
     Promise.all(requests.map((one) => this.pageDigest(one)));

@@ -231,6 +231,7 @@ export class Cluster {
       convergence: convergenceOf(keyspace),
       epoch,
       replicationFactor,
+      placement,
       splitKeys: placement.splitKeys,
       ...this.#ownersOf(placement, placement.partitionsOfRange(bounds.from, bounds.to)),
       primariesOf: (key) =>

@@ -32,6 +32,9 @@ interface Page {
   readonly more: boolean;
   readonly receipt: Receipt;
   readonly basis?: PageBasis | undefined;
+  /** For a count, which has no rows: when it changes without a write, and the memory that it takes. */
+  readonly expiresAtMs?: number;
+  readonly extraBytes?: number;
 }
 
 export interface PageDeps {
@@ -263,9 +266,9 @@ class PageRead<P extends Page> {
   }
 }
 
-function pageBytes({ rows, basis }: Page, keyspace: Keyspace): number {
+function pageBytes({ rows, basis, extraBytes = 0 }: Page, keyspace: Keyspace): number {
   const all: readonly Row[] = [...rows, ...(basis?.others ?? [])];
-  let bytes = 1_000;
+  let bytes = 1_000 + extraBytes;
   for (const { key, cell, position = '' } of all)
     bytes += 200 + key.length + position.length + cellBytes(forReading(cell), keyspace);
   return bytes;
@@ -281,8 +284,7 @@ function detachedRow({ key, cell, position }: Row): Row {
 }
 
 /** A page is read again when a version expires, because other rows may then belong on it. */
-function expiryOf({ rows, basis }: Page, sentWallMs: number): number {
-  let expiresAtMs = Infinity;
+function expiryOf({ rows, basis, expiresAtMs = Infinity }: Page, sentWallMs: number): number {
   for (const list of [rows, basis?.others ?? []])
     for (const { cell } of list)
       expiresAtMs = Math.min(expiresAtMs, nextExpiryMs(cell, sentWallMs));

@@ -1,5 +1,6 @@
 import type { Convergence } from '../../causality/convergence.ts';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
+import type { Placement } from '../../placement/placement.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import type { RegionQuorums } from '../region-quorum.ts';
@@ -31,6 +32,7 @@ export interface PlacedRange extends KeyBounds {
   readonly regions?: readonly RegionQuorums[] | undefined;
   /** Lost replicas that `regions` still lists, but that the move in progress no longer counts. */
   readonly abandoned?: readonly string[] | undefined;
+  readonly placement: Placement;
   readonly primariesOf: (key: string) => readonly string[];
   /** Places one key under the same topology as the range. */
   readonly placeKey: (key: string) => PlacedKey;

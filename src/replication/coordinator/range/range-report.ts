@@ -9,6 +9,12 @@ import type { ResolveIntent } from './resolve-intents.ts';
 import type { Receipt } from '../receipt.ts';
 import { createAttempt, outcomeOf, roundedMs } from '../attempt.ts';
 
+/** What a receipt or an error says about one replica. */
+export type ReportedSource = Pick<
+  RangeSource,
+  'id' | 'state' | 'error' | 'wasOverloaded' | 'hasResponded' | 'hasDigestOnly' | 'outcome'
+>;
+
 export interface RangeOptions extends Trimming {
   readonly plan: Plan;
   /** The maximum number of entries. The byte limit can end a page earlier. */
@@ -37,7 +43,7 @@ const digestOnlyReason = 'sent only the digest of its page';
 
 export function rangeError(
   quorum: RangeQuorum,
-  args: { sources: readonly RangeSource[]; verdict: 'late' | 'unreachable' },
+  args: { sources: readonly ReportedSource[]; verdict: 'late' | 'unreachable' },
 ): StoreError {
   const error = classifyRangeError(quorum, args);
   const rejected = args.sources.find(({ error }) => error instanceof StaleTopologyError);
@@ -47,7 +53,7 @@ export function rangeError(
 
 function classifyRangeError(
   quorum: RangeQuorum,
-  { sources, verdict }: { sources: readonly RangeSource[]; verdict: 'late' | 'unreachable' },
+  { sources, verdict }: { sources: readonly ReportedSource[]; verdict: 'late' | 'unreachable' },
 ): StoreError {
   const perReplica = sources.map((source) => {
     const outcome = source.outcome(verdict === 'late' ? 'TIMEOUT' : 'PENDING');
@@ -80,11 +86,11 @@ function classifyRangeError(
 }
 
 /** Returns the counts of the first region or set of primaries that lacks its quorum, or else those of all replicas. */
-function shortageOf({ conditions, required }: RangeQuorum, sources: readonly RangeSource[]) {
+function shortageOf({ conditions, required }: RangeQuorum, sources: readonly ReportedSource[]) {
   const alive = sources.filter(({ state }) => state !== 'FAILED');
   const ready = sources.filter(({ state }) => state === 'READY');
   const short = unmetGroup(conditions, isAmong(alive)) ?? unmetGroup(conditions, isAmong(ready));
-  const count = (among: readonly RangeSource[]): number =>
+  const count = (among: readonly ReportedSource[]): number =>
     (short?.replicas.filter(isAmong(among)) ?? among).length;
   const counts = { alive: count(alive), received: count(ready) };
   return { region: short?.region, required: short?.need ?? required, ...counts };
@@ -105,19 +111,19 @@ export function rangeReceipt(
   { placed: { replicationFactor, epoch }, holders, required, isLocal, excluded }: RangeQuorum,
   { startMs }: Plan,
   state: {
-    sources: readonly RangeSource[];
+    sources: readonly ReportedSource[];
     stale: ReadonlySet<string>;
     repaired: ReadonlySet<string>;
     nowMs: number;
   },
 ): Receipt {
   const { sources, stale, repaired, nowMs } = state;
-  const statusOf = ({ id }: RangeSource): 'REPAIRED' | 'STALE' | undefined => {
+  const statusOf = ({ id }: ReportedSource): 'REPAIRED' | 'STALE' | undefined => {
     if (repaired.has(id)) return 'REPAIRED';
     return stale.has(id) ? 'STALE' : undefined;
   };
   // A replica whose first-page digest differed counts only if its data was compared afterward.
-  const isCounted = (source: RangeSource): boolean =>
+  const isCounted = (source: ReportedSource): boolean =>
     source.hasResponded && (!source.hasDigestOnly || statusOf(source) !== undefined);
   return {
     replicationFactor,

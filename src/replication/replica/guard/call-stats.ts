@@ -2,7 +2,7 @@ import { LatencyHistogram, type Latencies } from '../../placement/latency-histog
 import { isFar, isSlow } from '../../placement/relative-latency.ts';
 
 /** A group of calls with similar cost. */
-export type CallType = 'read' | 'write' | 'scan' | 'sum';
+export type CallType = 'read' | 'write' | 'scan' | 'sum' | 'count';
 
 /** A replica with calls in flight and no response for this long is considered slow. */
 export const silenceThresholdMs = 100;

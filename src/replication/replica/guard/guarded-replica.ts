@@ -252,6 +252,11 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
     const load: Load = { type: 'sum', tenant: requests[0].tenant, calls: requests.length };
     return this.#requireVote(options, () => this.#measure('sum_up', load, send));
   };
+  countRows: Replica['countRows'] = (request, options) => {
+    const send = () => this.inner.countRows(request, options);
+    const load: Load = { type: 'count', tenant: request.tenant };
+    return this.#requireVote(options, () => this.#measure('count_rows', load, send));
+  };
   pollChanges: Replica['pollChanges'] = async (request, options) => {
     const send = () => this.inner.pollChanges(request, options);
     const load: Load = { type: 'read', tenant: request.tenant };

@@ -42,6 +42,7 @@ export class Traffic {
     write: new CallStats(),
     scan: new CallStats(),
     sum: new CallStats(),
+    count: new CallStats(),
   };
   #calls = 0;
   #chars = 0;

@@ -42,6 +42,7 @@ import { raiseFence, waitForEarlierWriters } from './fence.ts';
 import { copyInKind, copyOutKind } from './calls/row-copy-calls.ts';
 import { connect, type Connection } from './connection/connection.ts';
 import { hintKinds } from './calls/hint-calls.ts';
+import { countKind } from './calls/count-calls.ts';
 import * as indexCalls from './calls/index-calls.ts';
 import { sampleKind } from './calls/sample-calls.ts';
 import * as digestCalls from './calls/digest-calls.ts';
@@ -216,6 +217,9 @@ export class PostgresReplica implements Replica {
 
   pageDigests: Replica['pageDigests'] = (requests, { deadlineMs }) =>
     this.#reads.call(pageDigestKind(requests), requests, deadlineMs);
+
+  countRows: Replica['countRows'] = (request, { deadlineMs }) =>
+    this.#reads.call(countKind(request), request, deadlineMs);
 
   pollChanges: Replica['pollChanges'] = (request, { deadlineMs }) =>
     this.#reads.call(request.listedIn ? listedPollKind : pollKind, request, deadlineMs);

@@ -21,6 +21,7 @@ import { readableRecords } from '../readable-records.ts';
 import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
+import { countVisible } from './count-visible.ts';
 import { deleteKeys, deleteVisibleRange } from './delete-keys.ts';
 import { findEachVisible, findVisible } from './read-index.ts';
 import { allowsKeys, checkKeys, getKey, getKeys } from './read-keys.ts';
@@ -38,7 +39,7 @@ type PageRequest = Request<'range' | 'find' | 'conflicts'>;
 /** These may start from cached lookups, because they confirm them before they return anything. */
 const readKinds = new Set<Request['kind']>([
   ...(['get', 'getEach', 'getMany'] as const),
-  ...(['range', 'find', 'findEach', 'conflicts'] as const),
+  ...(['range', 'find', 'findEach', 'count', 'conflicts'] as const),
 ]);
 
 export function createUserStore(deps: AccessDeps): UserStore {
@@ -117,6 +118,10 @@ function createUserData(deps: AccessDeps): Data {
     findEach: withRules(deps, async (request, args, call, responses) =>
       responses.pages(await findEachVisible(request, args, call)),
     ),
+    count: withRules(deps, async (request, args, call, responses) => {
+      const result = await countVisible(request, args, call);
+      return result && Object.assign(responses.common(result), { counted: result.counted });
+    }),
     conflicts: scan,
     put: write,
     update: write,
@@ -159,6 +164,7 @@ function scanVisible(request: UserRequest, args: PageRequest, call: Call): Promi
 
 /** Returns the number of items that extend a request's default timeout. */
 function itemsOf(args: Request): number {
+  if (args.kind === 'count') return Infinity;
   if (args.kind === 'findEach') return args.queries.length - 1;
   return args.kind === 'putMany' ? args.items.length : 0;
 }

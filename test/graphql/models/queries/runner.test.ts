@@ -157,7 +157,7 @@ describe('store calls', () => {
         found = await runner().summaries(queries, { aggregates: [] }, callOf());
       }
       expect(found.map(({ count }) => count)).toEqual(Array(20).fill(10));
-      expect(reads.map(({ method }) => method)).toEqual(Array(5).fill('findEach'));
+      expect(reads.map(({ method }) => method)).toEqual(Array(5).fill('count'));
       expect(found[0].receipt.validated).toBe(true);
     }));
 
@@ -199,7 +199,7 @@ describe('store calls', () => {
           expect(await countsFor(user('ada'))).toBe('5,2,3,3,3');
         }
         const ofLikes = reads.filter(({ keyspace }) => keyspace === 'Like');
-        expect(ofLikes.map(({ method }) => method)).toEqual(['findEach']);
+        expect(ofLikes.map(({ method }) => method)).toEqual(['count']);
       },
     ));
 
@@ -221,7 +221,7 @@ describe('store calls', () => {
       expect(await callsOf({ filter: related('board', byName) })).toEqual([
         10,
         'find Board',
-        'find Task',
+        'count Task',
       ]);
       expect(await callsOf({ filter: related('board', byPart) })).toEqual([
         10,
@@ -292,7 +292,7 @@ describe('limits', () => {
       const range = async (...args) =>
         (await Promise.all([store.range(...args), services.clock.sleep(600)]))[0];
       const slow = { store: { ...store, range }, options: { timeoutMs: 500 } };
-      expect(await failureOf(count({}, slow))).toMatch(/^READ_TIMEOUT/);
+      expect(await failureOf(count({ filter: eq('size', 2) }, slow))).toMatch(/^READ_TIMEOUT/);
       const short = await page({ filter: eq('size', 2) }, { first: 5 }, slow);
       expect([idsOf(short), short.hasNextPage]).toEqual([['t00000'], true]);
     }));
@@ -327,7 +327,7 @@ describe('a long scan', () => {
       const found = keys.map((key) => ({ entry: { ...edges[0].entry, key }, cursor: key }));
       return { ...page, edges: found, hasNextPage: end < count };
     };
-    return { calls, store: { ...store, range } };
+    return { calls, store: { ...store, range, count: async () => undefined } };
   }
 
   test('stops filling the read cache, and lets other requests run', () =>
@@ -492,7 +492,7 @@ describe('unusual records and indexes', () => {
       );
       const query = { filter: eq('title', '1') };
       const find = () => Promise.reject(new StoreError('INDEX_BUILDING', 'Building.'));
-      const building = { store: { ...store, find } };
+      const building = { store: { ...store, find, count: find } };
       expect(await count(query, building)).toBe(3);
       const failure = await failureOf(count(query, { ...building, maxScannedRecords: 5 }));
       expect(failure).toMatch(/operation\)\. Index "byTitle" of Task is not available now\.$/);

@@ -41,7 +41,7 @@ function withBoards(body) {
     await world.sleep(5_000);
     const asked = new Set();
     for (const replica of world.gateways[0].assembled.cluster.replicas)
-      for (const method of ['scan', 'pageDigest', 'readMany', 'read']) {
+      for (const method of ['scan', 'pageDigest', 'countRows', 'readMany', 'read']) {
         const send = replica[method].bind(replica);
         replica[method] = (request, options) => {
           if ([request].flat()[0]?.storageName === keyspace.storageName) asked.add(replica.id);

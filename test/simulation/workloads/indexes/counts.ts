@@ -46,6 +46,8 @@ function toFilter({ member, values, isNegated }: Condition): Filter {
 /** A workload has few keys. With short pages, a query still takes several reads, and a fault can fall between them. */
 function withShortPages(store: Store, first: number): Store {
   return withOverrides<Store>(store, {
+    // With the shortest pages, a count reads its rows, as it does if a USER's rules need them.
+    ...(first === 2 && { count: async () => undefined }),
     range: (who, args, options, scope) => store.range(who, { ...args, first }, options, scope),
     find: (who, args, options, scope) => store.find(who, { ...args, first }, options, scope),
     findEach(who, args, options, scope) {

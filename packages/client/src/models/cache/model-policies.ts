@@ -1,6 +1,6 @@
 import type { FieldPolicy, InMemoryCache, Reference, TypePolicy } from '@apollo/client';
 import { canonicalStringify } from '@apollo/client/utilities';
-import { noGroupsField } from '../data/summaries.ts';
+import { noGroupsField, upToOf } from '../data/summaries.ts';
 import { lacksOperand, unsuppliedIn } from '../documents/selections.ts';
 import {
   keyspaceOf,
@@ -54,7 +54,7 @@ export function addModelPolicies(
       Query: { fields: fields([names.one, ...roots, ...lookups], rootPolicy(current)) },
       Subscription: { fields: fields(feeds, { merge: false }) },
       [name]: recordPolicy(model, current),
-      [type('Connection')]: { fields: { groups: groupsPolicy } },
+      [type('Connection')]: { fields: { groups: groupsPolicy, totalCount: countPolicy } },
       // A payload has its record's `id`, but is not an entity.
       [type('Payload')]: { keyFields: false },
       [type('Left')]: { keyFields: false },
@@ -80,6 +80,15 @@ export function addModelPolicies(
 
 const groupsPolicy: FieldPolicy = {
   read: (existing: unknown, { readField }): unknown => existing ?? readField(noGroupsField),
+};
+
+/** Applies `upTo` to the exact count. An invalid one is left to the gateway, which refuses it. */
+const countPolicy: FieldPolicy = {
+  read(existing: unknown, { args, readField }): unknown {
+    if (existing !== undefined || !args) return existing;
+    const [count, upTo] = [readField('totalCount'), upToOf(args)];
+    return typeof count === 'number' && upTo ? Math.min(count, upTo) : undefined;
+  },
 };
 
 function rootPolicy(current: () => PolicySource | undefined): FieldPolicy {

@@ -48,7 +48,8 @@ export class Summaries {
   /** Sets the fields that rereads select. An earlier read may have left an old value in a field that is added. */
   select(list: ModelList, fields: readonly Selected[]): void {
     const state = this.#stateOf(list);
-    const selections = print(shapeOf(fields));
+    // A gateway would refuse the reread, which other queries share.
+    const selections = print(shapeOf(fields.filter(({ args }) => upToOf(args) !== undefined)));
     if (state.selections !== '' && state.selections !== selections)
       list.staleAt = this.#data.tick();
     state.selections = selections;
@@ -66,12 +67,12 @@ export class Summaries {
     startedAt: number,
   ): void {
     const state = this.#stateOf(list);
-    const values = membersOf(byStoreName(connection, fields));
+    const values = summaryOf(membersOf(connection), fields);
     if (startedAt < state.readAt) return void (list.extras = membersOf(merge(values, list.extras)));
     state.readAt = startedAt;
     const { totalCount } = list.extras;
     list.extras = membersOf(merge(list.extras, values));
-    if (values['totalCount'] === undefined) return;
+    if (values['totalCount'] === undefined) return this.#dropUnreadCount(list);
     const mayDiscard = list.isLive && totalCount !== undefined && state.discards < maxDiscards;
     const precedesRows = state.correction !== 0 && startedAt < list.outdatedAt;
     if (mayDiscard && (precedesRows || this.#overlapsWrite(list, startedAt))) {
@@ -81,7 +82,19 @@ export class Summaries {
     } else {
       state.discards = state.correction = 0;
       state.counted.clear();
+      list.extras = without(list.extras, limitedCount);
     }
+  }
+
+  /** Forgets the exact count if rereads no longer give it, because each count that they select has reached its `upTo`. */
+  #dropUnreadCount(list: ModelList): void {
+    const limits = Array.from(
+      this.#stateOf(list).selections.matchAll(/totalCount(?:\(upTo: (\d+))?/g),
+      ([, upTo]) => upTo,
+    );
+    const isReached = (upTo = ''): boolean => `totalCount({"upTo":${upTo}})` in list.extras;
+    if (limits.length > 0 && limits.every(isReached))
+      list.extras = without(list.extras, /^totalCount$/);
   }
 
   /** Returns the fields to show. The count includes this client's edits, from when they are made until it is reread. */
@@ -174,6 +187,13 @@ export class Summaries {
   }
 }
 
+/** Returns the number at which a count stops, or undefined if the argument is invalid. */
+export function upToOf(args: Values): number | undefined {
+  const upTo = args['upTo'] ?? undefined;
+  if (upTo === undefined) return Infinity;
+  return typeof upTo === 'number' && (upTo | 0) === upTo && upTo > 0 ? upTo : undefined;
+}
+
 /** Returns undefined if only a gateway can decide. */
 function selects(list: ModelList, value: Values | null | undefined): boolean | undefined {
   const position = list.positionOf(value);
@@ -220,6 +240,27 @@ function print(shape: Shape): string {
       return alias + call + (inner && ` { __typename ${inner} }`);
     })
     .join(' ');
+}
+
+/**
+ * A count that is below its `upTo` is the exact one, from which the cache derives the field for any `upTo`. One that
+ * has reached it is kept under its own name, and no edit changes it.
+ */
+function summaryOf(connection: Values, fields: readonly Selected[]): Values {
+  const values = membersOf(byStoreName(connection, fields));
+  const exact = fields.find(
+    ({ key, name, args }) =>
+      name === 'totalCount' &&
+      typeof connection[key] === 'number' &&
+      connection[key] !== args['upTo'],
+  );
+  return exact ? { ...without(values, limitedCount), totalCount: connection[exact.key] } : values;
+}
+
+const limitedCount = /^totalCount\(/;
+
+function without(values: Values, names: RegExp): Values {
+  return Object.fromEntries(Object.entries(values).filter(([name]) => !names.test(name)));
 }
 
 /** Replaces a response's aliases with the names under which Apollo's cache looks for the fields. */

@@ -95,8 +95,10 @@ export class QueryTypes {
       `[${this.#group(model)}!]!`,
       'All matches, grouped by the values of some fields. A list counts once for each distinct element.',
     );
+    const count = member('totalCount', 'Int!', 'The exact number of matches, on all pages.');
+    const upTo = member('upTo', 'Int', 'Stops counting at this number, which must be positive.');
     return [
-      member('totalCount', 'Int!', 'The exact number of matches, on all pages.'),
+      { ...count, args: [upTo] },
       member('aggregate', `${this.#aggregate(model)}!`, 'Statistics of the matches on all pages.'),
       { ...groups, args: [by, orderBy, first] },
     ];

@@ -47,10 +47,18 @@ export function selectionOf(model: Model, info: GraphQLResolveInfo): Selection {
     );
     return [...new Set(members)].map((member) => ({ operator, path: [member] }));
   });
-  const definition = assertObjectType(getNamedType(info.returnType)).getFields()['groups'];
+  const argumentsOf = (node: FieldNode) => {
+    const definition = assertObjectType(getNamedType(info.returnType)).getFields()[node.name.value];
+    return definition ? getArgumentValues(definition, node, variables) : {};
+  };
+  const upTo = Math.max(
+    1,
+    ...named(selected, ['totalCount']).map((node) => toUpTo(argumentsOf(node))),
+  );
+  const mayStop = aggregates.length === 0 && upTo < Infinity;
   const passes = new Map<string, { groupBy: readonly Path[]; lists: Map<string, GroupList> }>();
   for (const node of groups) {
-    const args = definition ? getArgumentValues(definition, node, variables) : {};
+    const args = argumentsOf(node);
     const [groupBy, list] = [toGroupBy(model, args['by'], 'by'), toGroupList(args)];
     const lists = passes.get(groupBy.join())?.lists ?? new Map<string, GroupList>();
     passes.set(groupBy.join(), { groupBy, lists: lists.set(groupListName(groupBy, list), list) });
@@ -62,12 +70,18 @@ export function selectionOf(model: Model, info: GraphQLResolveInfo): Selection {
   }));
   return {
     needsPage: named(selected, pageFields).length > 0,
-    requests: requests.length > 0 ? requests : [{ aggregates }],
+    requests: requests.length > 0 ? requests : [{ aggregates, ...(mayStop && { upTo }) }],
   };
 }
 
 function named(nodes: readonly FieldNode[], names: readonly string[]): FieldNode[] {
   return nodes.filter(({ name }) => names.includes(name.value));
+}
+
+/** Converts the argument of `totalCount`, or returns Infinity without it. Throws BAD_USER_INPUT. */
+export function toUpTo(args: { upTo?: unknown }): number {
+  const upTo = (args.upTo ?? undefined) as number | undefined;
+  return checkInteger('upTo', upTo, { min: 1, max: 2 ** 31 - 1 }) ?? Infinity;
 }
 
 /** Converts a list of values of the model's `Field` enum. Throws BAD_USER_INPUT. */

@@ -8,13 +8,13 @@ import { joinTokens } from '../../../../data/service/join-tokens.ts';
 import { levels } from '../../../../data/metadata/levels.ts';
 import { checkInteger } from '../../../../data/service/request/validation.ts';
 import type { Call, ClientReceipt, Page } from '../../../../data/service/store.ts';
-import { batched, sourceOnly } from '../../execution/resolver-inputs.ts';
+import { batched, sourceOnly, withoutInfo } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { pageInfoOf } from '../../resolvers/entries.ts';
 import { allOf, toFilter, toOrder } from '../queries/arguments.ts';
 import { runnerOf } from '../queries/operation-runner.ts';
 import { groupListName, selectionOf, toGroupBy } from '../queries/summaries.ts';
-import { toGroupList, toSummaryView } from '../queries/summaries.ts';
+import { toGroupList, toSummaryView, toUpTo } from '../queries/summaries.ts';
 import type { Selection, SummaryView } from '../queries/summaries.ts';
 import { decodeAhead, toRecord, type RecordOrigin } from '../../../query-runner/record.ts';
 import type { Filtered } from '../typed-api.ts';
@@ -185,7 +185,9 @@ const sharedResolvers = {
     selected(page).edges.map((edge, index) => ({ edge, node: nodes[index] })),
   ),
   pageInfo: sourceOnly(({ page }: Connection) => pageInfoOf(selected(page))),
-  totalCount: sourceOnly((connection: Connection) => summaryOf(connection).totalCount),
+  totalCount: withoutInfo((connection: Connection, args: Arguments) =>
+    Math.min(summaryOf(connection).totalCount, toUpTo(args)),
+  ),
   aggregate: sourceOnly((connection: Connection) => summaryOf(connection).aggregate),
 };
 
