@@ -22,6 +22,8 @@ import type { JoinResult, RestoreReport } from './restore-report.ts';
 const maxBatchCells = 250;
 /** Bounds the memory of a batch, because a single cell can hold megabytes. */
 const maxBatchChars = 16_777_216;
+/** A searchable text takes an index entry for every few characters, and a batch must be stored within the timeout. */
+const maxSearchableChars = 262_144;
 const callTimeoutMs = 20_000;
 const maxAttempts = 5;
 const retryDelayMs = 500;
@@ -52,7 +54,9 @@ export class CellLoader {
     const keyed = fromCellRecord(record);
     this.#batch.push(keyed);
     for (const { value } of keyed.cell.siblings) this.#chars += value?.length ?? 0;
-    if (this.#batch.length >= maxBatchCells || this.#chars >= maxBatchChars) await this.flush();
+    const isSearchable = this.#keyspace.model?.fields.some((field) => field.isSearchable);
+    const maxChars = isSearchable ? maxSearchableChars : maxBatchChars;
+    if (this.#batch.length >= maxBatchCells || this.#chars >= maxChars) await this.flush();
   }
 
   async flush(): Promise<void> {
