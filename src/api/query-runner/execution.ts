@@ -22,6 +22,7 @@ import { maxBatchSize } from '../../data/service/request/validation.ts';
 import type { Entry, ReadableRecords } from '../../data/service/store.ts';
 import { decodedBytes } from './decode-values.ts';
 import { HeldMemory, type ScanBudget } from './budget.ts';
+import type { Contender } from './contenders.ts';
 import { meterOf, type Batch, type QueryReads } from './reads.ts';
 import { toRow } from './rows.ts';
 import type { OpenScan } from './scan.ts';
@@ -50,6 +51,8 @@ export interface ExecutionDeps {
   readonly maxPageSize: number;
   readonly reports: PlanReports;
   readonly restarts: Restarts;
+  /** Set if the field is a search, which is run in several ways. */
+  readonly contender?: Contender | undefined;
 }
 
 interface Step {
@@ -98,7 +101,7 @@ export class Execution {
     queries: readonly Planned['query'][],
     order: Planned['order'],
   ): Promise<readonly Planned[] | Stop> {
-    const { models, budget, memory, clock, indexesOf, readableOf } = this.#deps;
+    const { models, budget, memory, clock, indexesOf, readableOf, contender } = this.#deps;
     const indexes = await indexesOf(model);
     const implied = readableOf && (await readableOf(model));
     const finding = mapInSlices(clock, queries, (query) => ({
@@ -115,7 +118,7 @@ export class Execution {
     const share = Math.min(budget.refundable / 8, memory.maxBytes / scanBytes / 4) / queries.length;
     const maxRanges = Math.min(maxScans, 1 + Math.floor(share));
     return mapUntilStop(clock, led, (query): Planned | Stop => {
-      const options = { indexes, order, maxRanges };
+      const options = { indexes, order, maxRanges, wordRank: contender?.rankFor(queries) };
       const own = { query, plan: planQuery(model, query, options), isRepeated: led.length > 1 };
       const ruled = implied && planWithRules(model, own, implied, options);
       if (ruled) implied.countUse();
@@ -182,6 +185,7 @@ export class Execution {
   async #scan(model: Model, tasks: readonly Task[], scope: ReadScope): Promise<Stop | undefined> {
     for (let steps = this.#stepsOf(tasks); steps.length > 0; steps = this.#stepsOf(tasks)) {
       for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
+        if (this.#deps.contender) await this.#deps.contender.takeTurn(call);
         if (this.#deps.budget.left <= 0) return outOfRecords;
         const outcome = await this.#read(model, call, scope);
         if (outcome === 'tooLarge') break;

@@ -1,6 +1,6 @@
 import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 import { PageCollector, type PageSize, type Sortable } from '../../data/queries/page-collector.ts';
-import { orderings, type Plan } from '../../data/queries/plan.ts';
+import { orderings, scansWords, type Plan } from '../../data/queries/plan.ts';
 import { frontierOf, placeOf } from '../../data/queries/scan-places.ts';
 import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
@@ -243,8 +243,10 @@ export class PageTask implements Task {
 }
 
 /** One exact scan reads the same page as the index's own query, so the two share it in the cache. */
-function firstSizeOf({ scans, ordering }: Plan, { offset, limit }: PageSize): number | undefined {
-  if (ordering === orderings.none) return undefined;
+function firstSizeOf(plan: Plan, { offset, limit }: PageSize): number | undefined {
+  const { scans, ordering } = plan;
+  // If a prefix turns out to be common, another plan will fill the page.
+  if (ordering === orderings.none && !scansWords(plan)) return undefined;
   const needed = Math.max(1, offset + limit);
   const isCovered = ordering === orderings.complete && scans.every(({ isExact }) => isExact);
   const size = isCovered ? needed : Math.max(2 * needed, minFilteredSize);

@@ -7,10 +7,15 @@ import { isExhausted, type Exhausted, type IndexName, type Stop } from './stops.
 /** Decides how a field continues after a stop. Each case ends, at the latest, with a plan that uses no index. */
 export class Retries {
   readonly restarts: Restarts = { count: 0, suspects: [] };
-  readonly #unavailable: IndexName[] = [];
+  readonly #unavailable: IndexName[];
   readonly #avoided: IndexName[] = [];
   /** That of the best plan, whose advice is the most useful. */
   #firstExcess: Exhausted | undefined;
+
+  /** The contenders of a search share one list of unavailable indexes. */
+  constructor(unavailable: IndexName[] = []) {
+    this.#unavailable = unavailable;
+  }
 
   allows({ name }: Model, index: string): boolean {
     const isIt = (one: IndexName): boolean => one.model === name && one.index === index;

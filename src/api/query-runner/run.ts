@@ -1,5 +1,6 @@
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
+import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import type { Index } from '../../data/metadata/indexes/index-record.ts';
 import type { Principal } from '../../security/tenancy/principal.ts';
@@ -14,6 +15,7 @@ export interface QueryRunnerDeps extends ReadDeps {
   readonly maxScannedRecords: number;
   readonly pageBytes: number;
   readonly random: Random;
+  readonly metrics?: Pick<Metrics, 'searches'>;
   /** Returns the memory for one field, which is charged to the caller. */
   readonly openWorkspace: () => Workspace;
   /** Charges the caller's quotas for records that were examined. */

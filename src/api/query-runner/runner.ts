@@ -3,7 +3,7 @@ import { collationAt, type IndexInput } from '../../replication/indexing/definit
 import { keyspaceFor } from '../../data/models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import { joinOf, relationsIn } from '../../data/queries/joins.ts';
-import { orderings, planQuery } from '../../data/queries/plan.ts';
+import { orderings, planQuery, scansWords } from '../../data/queries/plan.ts';
 import type { Filter, Query, SummaryRequest } from '../../data/queries/query.ts';
 import { SortOrder } from '../../data/queries/sort-order.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
@@ -21,6 +21,8 @@ import { QueryReads, type QueryFlags } from './reads.ts';
 import { toRow } from './rows.ts';
 import { isExhausted, isStop, outOfRecords, type Stop } from './stops.ts';
 import type { QueryRunnerDeps, Run } from './run.ts';
+import type { Contender } from './contenders.ts';
+import { runSearch, searchOf } from './search.ts';
 import { readSummaries, type SummaryResult } from './summaries.ts';
 import { PlanReports, type PlanReport } from './plan-reports.ts';
 import { Retries } from './retries.ts';
@@ -49,12 +51,15 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
   const { caller, maxScannedRecords, charge } = deps;
   const random = caller.role === 'USER' ? deps.random : undefined;
   const plans: PlanReport[] = [];
-  const operation = { deps, plans, budget: new ScanBudget({ maxScannedRecords, charge, random }) };
+  const createBudget = () => new ScanBudget({ maxScannedRecords, charge, random });
+  let forWords: ScanBudget | undefined;
+  const wordBudget = () => (forWords ??= createBudget());
+  const operation = { deps, plans, budget: createBudget(), wordBudget };
   return {
     plans,
     // The response is charged once the workspace has been released, so that nothing counts twice.
     async pages(queries, page, call) {
-      const pages = await attempt(operation, queries, { call, flags: page }, (run) =>
+      const pages = await runField(operation, queries, { call, flags: page }, (run) =>
         readPages(run, queries, page),
       );
       for (const { edges } of pages)
@@ -62,7 +67,7 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
       return pages;
     },
     async summaries(queries, request, call) {
-      const summaries = await attempt(operation, queries, { call, flags: request }, (run) =>
+      const summaries = await runField(operation, queries, { call, flags: request }, (run) =>
         readSummaries(run, queries, request),
       );
       for (const { groupLists } of summaries)
@@ -75,12 +80,28 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
 interface Operation {
   readonly deps: QueryRunnerDeps;
   readonly budget: ScanBudget;
+  /** Scans of words have their own, so that they cannot make a query fail that would succeed without them. */
+  readonly wordBudget: () => ScanBudget;
   readonly plans: PlanReport[];
+  readonly contender?: Contender;
+}
+
+function runField<Result extends object>(
+  ...[operation, queries, request, work]: Parameters<typeof attempt<Result>>
+): Promise<readonly Result[]> {
+  const search = queries[0] && searchOf(operation.deps.models, queries[0]);
+  if (!search) return attempt(operation, queries, request, work);
+  authorize(operation.deps, search.model, search.query.filter);
+  return runSearch(search, { ...operation, call: request.call }, (contender, call) => {
+    const budget = contender.wordRank === undefined ? operation.budget : operation.wordBudget();
+    const own = { ...operation, budget, plans: contender.plans, contender };
+    return attempt(own, queries, { ...request, call }, work);
+  });
 }
 
 /** Runs `work`, and runs it again after each stop that another attempt may avoid. Throws LIMIT_EXCEEDED. */
 async function attempt<Result>(
-  { deps, budget: shared, plans }: Operation,
+  { deps, budget: shared, plans, contender }: Operation,
   queries: readonly Query[],
   { call, flags }: { call: Call; flags: QueryFlags },
   work: (run: Run) => Promise<readonly Result[] | Stop>,
@@ -93,12 +114,13 @@ async function attempt<Result>(
   authorize(deps, model, first.filter);
   const budget = shared.forField();
   const reads = new QueryReads(deps, budget, call, flags);
-  const [retries, reports] = [new Retries(), new PlanReports(plans)];
+  const [retries, reports] = [new Retries(contender?.contest.unavailable), new PlanReports(plans)];
   const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
     usableIndexes(of, stored).filter(({ name }) => retries.allows(of, name));
   const stored = await storedOf(model);
   for (;;) {
+    contender?.checkIndexes((index) => retries.allows(model, index));
     const indexes = usable(model, stored);
     const memory = deps.openWorkspace();
     const execution = new Execution({
@@ -113,6 +135,7 @@ async function attempt<Result>(
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
       reports,
       restarts: retries.restarts,
+      contender,
     });
     try {
       const run = { deps, budget, memory, model, reads, execution, reports, stored, indexes };
@@ -192,7 +215,7 @@ function orderedAlternative(
   { model, indexes }: Run,
   { query, plan, implied }: Planned,
 ): Planned | undefined {
-  if (plan.ordering === orderings.complete) return undefined;
+  if (plan.ordering === orderings.complete || scansWords(plan)) return undefined;
   const ordered = planQuery(model, query, { indexes, order: 'required' });
   if (ordered.ordering !== orderings.complete) return undefined;
   return { query, plan: ordered, order: 'preferred', implied };

@@ -61,6 +61,11 @@ export function createMetrics() {
       'kind',
       'result',
     ]),
+    searches: counter(
+      'quorate_searches_total',
+      'Searches of @searchable fields, by the plan that gave the result: words or ordinary',
+      ['plan'],
+    ),
     rulePlans: counter(
       'quorate_rule_plans_total',
       'Scans of a USER that the READ rules narrowed, by kind: query or subscription',

@@ -19,6 +19,7 @@ import {
   type Column,
 } from './conditions.ts';
 import type { Filter, Order, Query, Scalar } from './query.ts';
+import { searchTermsOf } from './search-terms.ts';
 import { sortFieldsOf, type SortKey } from './sort-order.ts';
 import { fixedFieldsOf } from '../models/protected-fields.ts';
 
@@ -58,7 +59,7 @@ export interface Plan {
 
 export const orderings = { none: 0, partial: 1, complete: 2 } as const;
 /** `foreign` ranks an index range that also lists other partitions below the one partition that the query needs. */
-const narrowings = { foreign: 0.75, unique: 100, keys: 200, nothing: 300 } as const;
+const narrowings = { foreign: 0.75, word: 50, unique: 100, keys: 200, nothing: 300 } as const;
 /** The ranges that `in` and `or` can expand to. */
 export const maxScans = 1_000;
 
@@ -69,6 +70,8 @@ export interface PlanOptions {
   readonly order?: 'ignored' | 'preferred' | 'required';
   /** Beyond this many ranges, the plan fixes fewer fields of an index. Default: `maxScans`. */
   readonly maxRanges?: number;
+  /** Scans the word at this position of a search's `searchTermsOf`, or its last. Default: no word index is used. */
+  readonly wordRank?: number | undefined;
 }
 
 interface Planning {
@@ -77,6 +80,7 @@ interface Planning {
   readonly sortFields: readonly Order[];
   readonly isOrderRequired: boolean;
   readonly maxRanges: number;
+  readonly wordRank?: number | undefined;
 }
 
 /** Chooses the narrowest plan. Among equals it prefers the better order, then fewer scans, then exact or stable ones. */
@@ -91,6 +95,7 @@ export function planQuery(
     sortFields: options.order === 'ignored' ? [] : sortFieldsOf(order),
     isOrderRequired: options.order === 'required',
     maxRanges: options.maxRanges ?? maxScans,
+    wordRank: options.wordRank,
   };
   return bestPlan(planning, conjunctsOf(filter));
 }
@@ -102,6 +107,7 @@ function bestPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
   };
   for (const index of planning.indexes)
     if (isRelevant(planning, index, conjuncts)) consider(indexPlan(planning, index, conjuncts));
+  consider(wordPlan(planning, conjuncts));
   for (const filter of conjuncts)
     if (filter.kind === 'or') consider(unionPlan(planning, filter.filters, conjuncts));
   return best;
@@ -213,6 +219,32 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
     ? withinPartitions(planning, plan, { partitions, isInKeyOrder: rest.length === 0 })
     : plan;
   return hasCrossings ? { ...confined, hasCrossings } : confined;
+}
+
+/** The entries of one word are in the order of their IDs. Those of a prefix are not, and an edit can move them. */
+function wordPlan(planning: Planning, conjuncts: readonly Filter[]): Plan | undefined {
+  const { model, wordRank } = planning;
+  if (wordRank === undefined) return undefined;
+  const terms = searchTermsOf(model, conjuncts);
+  const term = terms[wordRank] ?? terms.at(-1);
+  if (!term) return undefined;
+  const { index, text, isPrefix } = term;
+  const range = isPrefix ? { prefix: text } : { equal: [JSON.stringify(text)] };
+  const scan: Scan = {
+    source: { kind: 'index', index, conditions: { ...range, allowsWords: true } },
+    isExact: term.isExact && conjuncts.length === 1,
+    isStable: !isPrefix,
+    ...sortingOf(planning, isPrefix ? [] : [idColumn], []),
+  };
+  const plan = toPlan(planning, [scan], narrowings.word);
+  const partitions = partitionsOf(model, conjuncts);
+  if (!partitions) return plan;
+  const { scans } = withinPartitions(planning, plan, { partitions, isInKeyOrder: !isPrefix });
+  return toPlan(planning, scans, narrowings.word);
+}
+
+export function scansWords({ scans }: Plan): boolean {
+  return scans.some(({ source }) => source.kind === 'index' && source.conditions.allowsWords);
 }
 
 /**

@@ -38,7 +38,7 @@ export const callOf = ({ caller = admin, options = {}, scope } = {}) => ({
 });
 
 /** Adds `fill`, `runner`, `page`, `walk` and `count`. Their last parameter changes the runner's dependencies. */
-export function withRunner(body, { settings, ...options } = {}) {
+export function withRunner(body, { settings, schema = sdl(settings), ...options } = {}) {
   const run = (world) => {
     const { compiled, services, store } = world;
     // A poll that is slower than usual becomes an ordinary read, so random delays would make cache hits random.
@@ -89,7 +89,7 @@ export function withRunner(body, { settings, ...options } = {}) {
       },
     });
   };
-  return withModels(sdl(settings), run, options);
+  return withModels(schema, run, options);
 }
 
 export const toQuery = ({ model = 'Task', filter = and(), order }) => ({

@@ -5,16 +5,20 @@ import { createQueryRunner, type QueryRunner } from '../../../query-runner/runne
 
 /** Creates a runner with its own budget. Use one for each operation, or for each event of a subscription. */
 export function queryRunnerFor(
-  context: Pick<RequestContext, 'store' | 'principal' | 'clock' | 'random' | 'admission'>,
+  context: Pick<
+    RequestContext,
+    'store' | 'principal' | 'clock' | 'random' | 'admission' | 'metrics'
+  >,
   models: ReadonlyMap<string, Model>,
 ): QueryRunner {
-  const { store, principal: caller, clock, random, admission } = context;
+  const { store, principal: caller, clock, random, admission, metrics } = context;
   const { timeouts, queryLimits } = admission;
   return createQueryRunner({
     store,
     caller,
     clock,
     random,
+    metrics,
     timeouts,
     models,
     maxScannedRecords: queryLimits.scannedRecords,

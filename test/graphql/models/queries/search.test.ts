@@ -1,0 +1,117 @@
+import { expect, test } from '@jest/globals';
+import { partitionPrefix } from '../../../../src/data/models/partition.ts';
+import { planQuery } from '../../../../src/data/queries/plan.ts';
+import { and, eq, not, or } from '../../../queries/filters.ts';
+import { admin, compile, user } from '../support.ts';
+import { callOf, idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
+
+/** `copy` has the text of `title`, without an index. */
+const schemaOf = (settings = '') => `
+  type Task @model${settings} @allow(to: [READ], when: "value.owner == auth.sub")
+    @index(name: "byOwner", fields: ["owner"]) @index(name: "byRank", fields: ["rank"]) {
+    id: ID! owner: ID! @immutable rank: Int title: String @searchable body: String @searchable copy: String
+  }`;
+const schema = schemaOf();
+const search = (value, field = 'title') => ({ kind: 'matches', path: [field], value });
+const unindexed = (query) => JSON.parse(JSON.stringify(query).replaceAll('"title"', '"copy"'));
+const long = 'z'.repeat(32);
+
+function task(n) {
+  const extra = { 7: 'Ráre rarely', 8: '東京都', 9: long + (n % 200) }[n % 100] ?? '';
+  const title = `Everywhere even${n % 2} e${n} ${extra}`;
+  const owner = n % 40 === 7 ? 'ada' : 'bob';
+  return { title, copy: title, owner, rank: (n * 7) % 400, body: n === 5 ? 'rare' : null };
+}
+
+/** Returns a first page or a count, and what it cost. */
+async function measure({ runner }, { caller = admin, isCount, ...query }, changes) {
+  const [own, queries] = [runner({ caller, ...changes }), [toQuery(query)]];
+  const result = isCount
+    ? (await own.summaries(queries, { aggregates: [] }, callOf({ caller })))[0].count
+    : idsOf((await own.pages(queries, { first: 10 }, callOf({ caller })))[0]);
+  const { plans } = own;
+  return { result, plans, examined: plans.reduce((sum, plan) => sum + plan.examined, 0) };
+}
+
+test.each([
+  ['bui', { isExact: true, isStable: false, sortedBy: [] }],
+  ['build f', { isExact: false, isStable: true, sortedBy: [expect.any(Symbol)] }],
+  ['東京', { isExact: true, isStable: true, sortedBy: [expect.any(Symbol)] }],
+  [`${long}z`, { isExact: false, isStable: false, sortedBy: [] }],
+])('the scan for %j describes itself truthfully', (text, expected) => {
+  const query = toQuery({ filter: search(text) });
+  const { scans } = planQuery(compile(schema).models[0], query, { wordRank: 0 });
+  expect(scans).toMatchObject([expected]);
+});
+
+test('a search has the same result with its index, and is never much dearer', () =>
+  withRunner(
+    async (world) => {
+      await world.fill('Task', numbered(400, task));
+      for (const [query, maxExamined] of [
+        [{ filter: search('rar') }, 4],
+        [{ filter: search('rare e'), order: '-id' }, 4],
+        [{ filter: search('rar'), order: '-rank' }, 4],
+        [{ filter: search('rar'), isCount: true }, 4],
+        [{ filter: search('東京') }, 4],
+        [{ filter: search(`${long}109`), isCount: true }, 4],
+        [{ filter: or(search('rare'), search('rare', 'body')) }, 5],
+        [{ filter: or(search('rare'), eq('rank', 0)) }, 5],
+        [{ filter: search('everywhere rare') }, 104],
+        [{ filter: search('e') }, 50],
+        [{ filter: search('everywhere'), order: 'rank' }, 100],
+        [{ filter: not(search('rare')) }, 50],
+        [{ filter: and(search('everywhere'), eq('owner', 'ada')) }, 10],
+        [{ filter: and(search('rare'), eq('owner', 'bob')) }, 54],
+        [{ filter: search('everywhere'), caller: user('ada'), isCount: true }, 10],
+        [{ filter: search('rare'), caller: user('bob') }, 252],
+        [{ filter: search('everywhere eve'), isCount: true }, 900],
+      ]) {
+        const plain = await measure(world, unindexed(query));
+        // The lowest limit at which the query works without the index.
+        const found = await measure(world, query, { maxScannedRecords: plain.examined });
+        expect([query, found.result]).toEqual([query, plain.result]);
+        expect([query, Math.max(found.examined, maxExamined)]).toEqual([query, maxExamined]);
+      }
+      for (const text of ['rar', 'rarely e', 'e11'])
+        for (const size of [3, -3]) {
+          const query = { filter: search(text) };
+          expect(await world.walk(query, size)).toEqual(await world.walk(unindexed(query), size));
+        }
+
+      const [rare, low] = [{ filter: search('rare e'), isCount: true }, { maxScannedRecords: 20 }];
+      expect((await measure(world, rare, low)).result).toBe(4);
+      const common = { ...rare, filter: search('everywhere e') };
+      await expect(measure(world, common, low)).rejects.toThrow('too many records');
+      // The control: without its index, the search reads everything.
+      await world.store.dropIndex(admin, { keyspace: 'Task', index: 'title:words' });
+      expect(await measure(world, rare)).toMatchObject({ result: 4, examined: 400 });
+      await expect(measure(world, rare, low)).rejects.toThrow(/title:words.*not available/);
+    },
+    { schema },
+  ));
+
+test('a search in one partition asks only its replicas', () =>
+  withRunner(
+    async (world) => {
+      const records = numbered(120, task);
+      await world.fill(
+        'Task',
+        records.map(([id, one]) => [partitionPrefix(one.owner) + id, one]),
+      );
+      for (const text of ['rar', 'rarely e']) {
+        const filter = and(search(text), eq('owner', 'bob'));
+        const { result, plans } = await measure(world, { filter });
+        expect(result).toEqual([`${partitionPrefix('bob')}t00107`]);
+        expect(plans[0]).toMatchObject({ index: 'title:words', examined: 1 });
+        expect(plans[0].replicas.size).toBeLessThanOrEqual(3);
+      }
+      const { result, plans } = await measure(world, { filter: search('rar') });
+      expect([result.length, plans[0].replicas.size > 3]).toEqual([2, true]);
+    },
+    {
+      schema: schemaOf('(partitionBy: "owner")'),
+      settingsOf: () => ({ splitKeys: [...'123456789abcdef'] }),
+      cluster: { replicas: 12 },
+    },
+  ));
