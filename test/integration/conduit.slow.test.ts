@@ -55,6 +55,10 @@ test('every list starts from an index', async () => {
     [{}, 'byTime'],
     [{ tags: { has: 'bread' } }, 'byTag'],
     [{ authorId: { eq: 'ada' } }, 'byAuthor'],
+    [
+      { or: [{ title: { matches: 'wat' } }, { description: { matches: 'wat' } }] },
+      expect.stringMatching(/title.*description/),
+    ],
     [{ author: { followers: { some: { followerId: { eq: 'ben' } } } } }, 'byFollower'],
     [{ favorites: { some: { userId: { eq: 'ben' } } } }, 'byUser'],
   ];
@@ -72,7 +76,7 @@ test('every list starts from an index', async () => {
     });
     const { errors, extensions } = await response.json();
     expect(errors).toBeUndefined();
-    expect(extensions.plan.map((step) => step.index)).toContain(index);
+    expect(extensions.plan.map((step) => step.index)).toContainEqual(index);
     const scans = extensions.plan.filter(({ isFullScan }) => isFullScan);
     if (index !== 'byTime') expect(scans).toEqual([]);
   }
@@ -338,6 +342,52 @@ describe('through the API', () => {
     await shows(dan, '.byline a', ['lovelace', 'dan', 'lovelace', 'lovelace']);
     await click(ada, 'Settings');
     expect(await ada.getByLabel('Email').inputValue()).toBe('lovelace@example.com');
+  });
+
+  test('search, and see articles enter and leave the results', async () => {
+    await goTo(dan, '/');
+    await fill(dan, { 'Search articles': 'CREME / brul?' }, 'Search');
+    await dan.getByText('No title or summary has all of these words.').waitFor();
+    const { articleBySlug } = await mustSend(
+      `${origin}/graphql`,
+      '{ articleBySlug(slug: "cafe-b-notes-b") { id } }',
+    );
+    for (const [input, shown] of [
+      ['title: "Crème brûlée"', ['Crème brûlée', '1 article']],
+      ['title: "Crème"', []],
+      [
+        'title: "Second thoughts", description: "Brûler la crème"',
+        ['Second thoughts', '1 article'],
+      ],
+    ]) {
+      await mustSend(
+        `${origin}/graphql`,
+        `mutation { updateArticle(id: "${articleBySlug.id}", input: { ${input} }) { id } }`,
+      );
+      await shows(dan, '.preview h2, .pages p', shown);
+    }
+    expect(await dan.getByLabel('Search articles').inputValue()).toBe('CREME / brul?');
+    await click(dan, 'Second thoughts');
+  });
+
+  test('see twelve popular tags, with and without untagged articles', async () => {
+    await goTo(ada, '/');
+    const ids = [];
+    for (const [slug, tags] of Object.entries({ many: Array.from('abcdefghij'), none: [] })) {
+      const input = `slug: "${slug}", title: "${slug}", description: "D", body: "B", tags: ${JSON.stringify(tags)}`;
+      const { data } = await send(
+        `${origin}/app/graphql`,
+        `mutation { createArticle(input: { ${input} }) { id } }`,
+        {},
+        await userToken(`${origin}/graphql`, { sub: 'ada' }),
+      );
+      ids.push(data.createArticle.id);
+      await ada.reload();
+      await shows(ada, '.pages p', [`${14 + ids.length} articles`]);
+      await until(async () => expect(await texts(ada, '.popular li')).toHaveLength(12));
+    }
+    for (const id of ids)
+      await mustSend(`${origin}/graphql`, `mutation { deleteArticle(id: "${id}") { id } }`);
   });
 
   test('find no accessibility violations, on a desktop or a phone', async () => {

@@ -67,6 +67,8 @@ function Page({ onSignIn }: { onSignIn: (id: string) => void }) {
       return <Home />;
     case 'tag':
       return <Home tag={name} />;
+    case 'search':
+      return <Home search={new URLSearchParams(name).get('words') ?? ''} />;
     case 'article':
       return <ArticlePage key={name} slug={name} />;
     case 'profile':

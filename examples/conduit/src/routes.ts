@@ -7,6 +7,7 @@ export const paths = {
   signIn: '#/sign-in',
   settings: '#/settings',
   newArticle: '#/editor',
+  search: (words: string) => `#/search/${new URLSearchParams({ words })}`,
   // Slugs, tags and user names hold only letters, digits and hyphens, so they need no escaping.
   tag: (tag: string) => `#/tag/${tag}`,
   article: (slug: string) => `#/article/${slug}`,
