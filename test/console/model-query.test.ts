@@ -42,6 +42,7 @@ describe('the query of a model', () => {
       'String!',
       '"\\"} $x"',
     ],
+    ['matches/title=null', '{ title: { matches: $v } }', 'String!', '"null"'],
     ['starts/id=null', '{ id: { startsWith: $v } }', 'ID!', '"null"'],
     ['notIn/status=["DONE"]', '{ status: { notIn: $v } }', '[Status!]!', '["DONE"]'],
     [

@@ -31,7 +31,7 @@ const schema = `
   enum Status { OPEN DONE }
   type Book @model @allow(to: [READ], when: "value.owner == auth.sub") {
     id: ID!
-    title: String!
+    title: String! @searchable
     owner: String!
     status: Status!
     pages: Int
@@ -396,6 +396,14 @@ browserTest('filters, sorts and counts a model without indexes, up to the scan l
   await expectAccessible(page, 'counted');
 
   await add(30, 45);
+  // The model is now beyond the scan limit, so only an index can count the matches.
+  await page.goto(`${edge.origin}/console#/data/Book`);
+  await addCondition(page, '/title', 'has the words', (value) => value.fill('RÉNAM'));
+  await expectKeys(page, ['book-20']);
+  await run('mutation { updateBook(id: "book-22", input: { title: "On renaming" }) { id } }');
+  await expectKeys(page, ['book-20', 'book-22']);
+  await expectTotal('2 matching rows');
+
   await page.goto(`${edge.origin}/console#/data/Book?eq/owner=ada&sort=/pages`);
   await see(page, 'The sort order is not applied');
   await see(page, 'The rows are not counted');

@@ -30,6 +30,19 @@ export function conditionsOf(modelField: ModelField): readonly Condition[] {
   return [...compared, ...nullTests];
 }
 
+/** Returns the condition that the dialog starts with. */
+export function firstCondition(modelField: ModelField): Condition | undefined {
+  const { isSearchable } = modelField.field;
+  return conditionsOf(modelField).find(({ operator }) => !isSearchable || operator === 'matches');
+}
+
+/** Returns an empty string unless the condition always ignores case. */
+export function caseHintOf({ field }: ModelField, { operator }: Condition): string {
+  if (operator === 'matches') return 'Ignores case and accents. The last word may be incomplete.';
+  if (field.ignoresAccents) return 'This field always ignores case and accents.';
+  return field.isCaseInsensitive ? 'This field always ignores case.' : '';
+}
+
 /** Converts the dialog's input to a filter. A draft of several values has one on each line. */
 export function readFilter(
   field: ModelField,

@@ -11,6 +11,7 @@ const labels: Required<Labels> = {
   in: 'is one of',
   notIn: 'is none of',
   contains: 'contains',
+  matches: 'has the words',
   starts: 'starts with',
   gt: 'is greater than',
   from: 'is at least',

@@ -10,6 +10,7 @@ export const operators = [
   'in',
   'notIn',
   'contains',
+  'matches',
   'starts',
   'gt',
   'from',
@@ -33,7 +34,7 @@ export interface Filter {
 
 /** Reports whether the operand is plain text, in which quotes and `null` have no special meaning. */
 export const takesText = (operator: Operator): boolean =>
-  operator === 'starts' || operator === 'contains';
+  operator === 'starts' || operator === 'contains' || operator === 'matches';
 
 /** Reports whether the operand is a JSON list. */
 export const takesList = (operator: Operator): boolean => operator === 'in' || operator === 'notIn';

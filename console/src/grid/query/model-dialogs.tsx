@@ -2,7 +2,13 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { DraftField } from '../../data/draft-input.tsx';
 import { focusInvalid } from '../../ui/text-field.tsx';
 import { ModalForm } from '../modal-form.tsx';
-import { conditionsOf, readFilter, type Condition } from './filter-draft.ts';
+import {
+  caseHintOf,
+  conditionsOf,
+  firstCondition,
+  readFilter,
+  type Condition,
+} from './filter-draft.ts';
 import { takesList, withModelFilter, type GridQuery } from './grid-query.ts';
 import type { ModelField } from './model-fields.ts';
 
@@ -25,7 +31,8 @@ export function ModelFilterDialog({ fields, query, onQuery, onClose }: DialogPro
   const offered = fields.filter((each) => conditionsOf(each).length > 0);
   const field = offered.find((each) => each.path === path) ?? offered[0];
   const conditions = field ? conditionsOf(field) : [];
-  const condition = conditions.find((each) => each.label === label) ?? conditions[0];
+  const condition =
+    conditions.find((each) => each.label === label) ?? (field && firstCondition(field));
   if (!field || !condition) return null;
   const edit = (text: string): void => {
     setDraft(text);
@@ -41,7 +48,7 @@ export function ModelFilterDialog({ fields, query, onQuery, onClose }: DialogPro
     const { operator = 'eq' } = conditions.find((each) => each.label === next) ?? {};
     edit(takesList(operator) === takesList(condition.operator) ? draft : '');
   };
-  const asksCase = field.canIgnoreCase && !field.field.isCaseInsensitive && !condition.isNullTest;
+  const asksCase = field.canIgnoreCase && !caseHintOf(field, condition) && !condition.isNullTest;
   const submit = (): void => {
     const filter = readFilter(field, condition, draft);
     if ('problem' in filter) return setRefusal(filter);
@@ -124,8 +131,7 @@ interface OperandProps {
 function Operand({ field, condition, draft, error, onChange }: OperandProps) {
   const { editor } = field;
   const input = { value: draft, error, onChange };
-  const caseHint = field.field.isCaseInsensitive ? 'This field always ignores case.' : '';
-  const hint = editor.kind === 'date' ? 'In UTC.' : caseHint;
+  const hint = editor.kind === 'date' ? 'In UTC.' : caseHintOf(field, condition);
   if (!takesList(condition.operator))
     return <DraftField {...input} label="Value" editor={editor} hint={hint} />;
   if (editor.kind !== 'choice') {

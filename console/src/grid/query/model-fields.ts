@@ -32,6 +32,7 @@ export const apiOperators = {
   in: 'in',
   notIn: 'notIn',
   contains: 'contains',
+  matches: 'matches',
   starts: 'startsWith',
   gt: 'gt',
   from: 'gte',
