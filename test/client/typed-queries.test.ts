@@ -8,6 +8,7 @@ const schema = `${sdl}
   type User @model @index(name: "byTeam", fields: ["where", "name"]) {
     id: ID!  where: String  name: String! @unique @caseInsensitive
   }
+  type Dish @model { id: ID!  name: String! @searchable @caseInsensitive(ignoreAccents: true) }
   type TaskFilter @model { id: ID!  text: String }
   type TaskOrder @model { id: ID!  text: String }`;
 
@@ -39,6 +40,22 @@ function historyOf(client, text, pick) {
   });
   return seen;
 }
+
+test('a search that is sorted without accents follows events and offline writes', async () => {
+  const create = 'mutation ($input: CreateDishInput!) { createDish(input: $input) { id } }';
+  await run(create, { input: { id: 'c', name: 'Fig cream' } });
+  const page = await open(
+    '{ list: dishes(where: { name: { matches: "CRE" } }, orderBy: { name: ASC }) { totalCount nodes { id } } }',
+  );
+  await run(create, { input: { id: 'b', name: 'Éclair à la crème' } });
+  await pass();
+  expect(shown(page)).toBe('bc');
+  world.network.cut();
+  for (const [id, name] of Object.entries({ a: 'Ørred with cress', d: 'Secret' }))
+    void world.mutate(page.client, create, { input: { id, name } });
+  await pass(100);
+  expect([shown(page), page.now.data.list.totalCount]).toEqual(['bca', 3]);
+});
 
 describe('a filtered and sorted list', () => {
   const text =
