@@ -16,6 +16,11 @@ type Values = Readonly<Record<string, unknown>>;
 export interface ArgumentsPlan {
   readonly constants: Values;
   readonly variables: readonly VariableArgument[];
+  /** The arguments that have a variable within a literal, as most filters do. */
+  readonly nested: readonly {
+    readonly definition: GraphQLArgument;
+    readonly valueNode: ValueNode;
+  }[];
 }
 
 /** An argument whose entire value is a variable. */
@@ -27,11 +32,11 @@ interface VariableArgument {
   readonly defaultValue: unknown;
 }
 
-const emptyPlan: ArgumentsPlan = { constants: Object.freeze({}), variables: [] };
+const emptyPlan: ArgumentsPlan = { constants: Object.freeze({}), variables: [], nested: [] };
 
 /**
- * Returns undefined if an argument is invalid or contains a nested variable. graphql-js then coerces the arguments on
- * each execution and reports any error.
+ * Returns undefined if an argument is invalid. graphql-js then coerces the arguments on each execution
+ * and reports any error.
  */
 export function planArguments(
   field: GraphQLField<unknown, unknown>,
@@ -40,6 +45,7 @@ export function planArguments(
   if (field.args.length === 0) return emptyPlan;
   const constants: Record<string, unknown> = {};
   const variables: VariableArgument[] = [];
+  const nested: ArgumentsPlan['nested'][number][] = [];
   for (const definition of field.args) {
     const { name, type, defaultValue } = definition;
     const valueNode = node.arguments?.find((argument) => argument.name.value === name)?.value;
@@ -48,18 +54,21 @@ export function planArguments(
       variables.push({ name, variable, isRequired: isNonNullType(type), defaultValue });
       continue;
     }
-    const value = valueNode ? constantOf(definition, valueNode) : defaultValue;
+    if (valueNode && hasVariable(valueNode)) {
+      nested.push({ definition, valueNode });
+      continue;
+    }
+    const value = valueNode ? valueFromAST(valueNode, type) : defaultValue;
     if (value === undefined && (valueNode || isNonNullType(type))) return undefined;
     if (value !== undefined) constants[name] = value;
   }
-  return { constants, variables };
+  return { constants, variables, nested };
 }
 
-/** Coerces a literal. Returns undefined if it is invalid or contains a variable. */
-function constantOf({ type }: GraphQLArgument, valueNode: ValueNode): unknown {
+function hasVariable(valueNode: ValueNode): boolean {
   const found = { variable: false };
   visit(valueNode, { Variable: () => void (found.variable = true) });
-  return found.variable ? undefined : valueFromAST(valueNode, type);
+  return found.variable;
 }
 
 /** Implements `CoerceArgumentValues` from the GraphQL specification. Throws graphql-js errors. */
@@ -76,7 +85,7 @@ export function coerceArguments(
   variableValues: Values,
 ): Values {
   if (!plan) return getArgumentValues(field, node, variableValues);
-  if (plan.variables.length === 0) return plan.constants;
+  if (plan.variables.length + plan.nested.length === 0) return plan.constants;
   const values: Record<string, unknown> = { ...plan.constants };
   for (const { name, variable, isRequired, defaultValue } of plan.variables) {
     const isProvided = Object.hasOwn(variableValues, variable);
@@ -84,6 +93,11 @@ export function coerceArguments(
     const isInvalid = value === undefined ? isProvided || isRequired : value === null && isRequired;
     if (isInvalid) return getArgumentValues(field, node, variableValues);
     if (value !== undefined) values[name] = value;
+  }
+  for (const { definition, valueNode } of plan.nested) {
+    const value = valueFromAST(valueNode, definition.type, variableValues);
+    if (value === undefined) return getArgumentValues(field, node, variableValues);
+    values[definition.name] = value;
   }
   return values;
 }
