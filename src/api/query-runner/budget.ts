@@ -22,7 +22,7 @@ function initialTotals({ maxScannedRecords, random }: BudgetOptions) {
   // With a low limit, the padding of a few reads must not reach this one.
   const rows = hiddenRowsFactor * Math.max(maxScannedRecords, 5_000);
   const maxRows = random ? rows * randomScale(random) : Infinity;
-  return { maxRows, rows: 0, used: 0, uncharged: 0, refunded: 0 };
+  return { maxRows, rows: 0, used: 0, refundedRows: 0, uncharged: 0, refunded: 0 };
 }
 
 /**
@@ -34,6 +34,7 @@ export class ScanBudget {
   readonly #options: BudgetOptions;
   readonly #totals: Totals;
   #spent = 0;
+  #passed = 0;
 
   constructor(options: BudgetOptions, totals = initialTotals(options)) {
     this.#options = options;
@@ -63,6 +64,27 @@ export class ScanBudget {
     this.#totals.refunded += granted;
   }
 
+  /** Takes back an attempt that has no result. */
+  refundAll(): void {
+    this.refund(this.#spent);
+    this.#refundRows(this.#passed);
+  }
+
+  /** Refunds as much as it takes to leave this many records. */
+  makeRoom(records: number): void {
+    const { used, rows, maxRows } = this.#totals;
+    this.refund(Math.max(0, used + records - this.#options.maxScannedRecords));
+    this.#refundRows(Math.max(0, rows + hiddenRowsFactor * records - maxRows));
+  }
+
+  /** At most doubles the limit on rows, which therefore stays random. */
+  #refundRows(rows: number): void {
+    const granted = Math.min(rows, this.#totals.maxRows - this.#totals.refundedRows);
+    this.#passed -= granted;
+    this.#totals.rows -= granted;
+    this.#totals.refundedRows += granted;
+  }
+
   get left(): number {
     return this.#totals.rows >= this.#totals.maxRows
       ? 0
@@ -81,6 +103,7 @@ export class ScanBudget {
 
   /** Counts rows, including hidden ones. Returns false only well beyond the limit, so that most calls can finish. */
   pass(rows: number): boolean {
+    this.#passed += rows;
     this.#totals.rows += rows;
     return this.#totals.rows < 2 * this.#totals.maxRows;
   }

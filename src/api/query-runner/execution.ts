@@ -10,21 +10,19 @@ import {
   withIds,
   type Join,
 } from '../../data/queries/joins.ts';
-import { matches, matchesBriefly, matchingSteps } from '../../data/queries/matches.ts';
+import { matches, matchingSteps } from '../../data/queries/matches.ts';
 import { memberBytes } from '../../data/queries/page-collector.ts';
 import { maxScans, planQuery } from '../../data/queries/plan.ts';
-import { everything, type Filter, type RelatedFilter } from '../../data/queries/query.ts';
+import type { Filter, RelatedFilter } from '../../data/queries/query.ts';
 import { planWithRules } from '../../data/queries/rule-plan.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { finishInSlices, mapInSlices } from '../../base/runtime/time-slices.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
-import type { Entry, ReadableRecords } from '../../data/service/store.ts';
-import { decodedBytes } from './decode-values.ts';
+import type { ReadableRecords } from '../../data/service/store.ts';
 import { HeldMemory, type ScanBudget } from './budget.ts';
 import type { Contender } from './contenders.ts';
 import { meterOf, type Batch, type QueryReads } from './reads.ts';
-import { toRow } from './rows.ts';
 import type { OpenScan } from './scan.ts';
 import {
   isExhausted,
@@ -34,9 +32,19 @@ import {
   outOfRecords,
   type Stop,
 } from './stops.ts';
-import { avoidableIndex, indexesIn, type PlanReport, type PlanReports } from './plan-reports.ts';
+import { avoidableIndex, type PlanReport, type PlanReports } from './plan-reports.ts';
 import { ScanWatch, type Restarts } from '../../data/service/read/watch/scan-watch.ts';
-import { canMove, countOf, forEachMatch, type Examined, type Planned, type Task } from './task.ts';
+import {
+  canMove,
+  countOf,
+  examine,
+  forEachMatch,
+  type Examined,
+  type Planned,
+  type Task,
+  type Undecided,
+} from './task.ts';
+import { catchUp } from './catch-up.ts';
 
 export interface ExecutionDeps {
   readonly models: ReadonlyMap<string, Model>;
@@ -53,6 +61,8 @@ export interface ExecutionDeps {
   readonly restarts: Restarts;
   /** Set if the field is a search, which is run in several ways. */
   readonly contender?: Contender | undefined;
+  /** If true, plans take all the ranges that they can use, even if these count toward the limit. */
+  readonly expandsFully: boolean;
 }
 
 interface Step {
@@ -63,18 +73,17 @@ interface Step {
 
 interface StepResult extends Step {
   readonly batch: Batch;
+  readonly isWhole: boolean | undefined;
   readonly records: readonly Examined[];
 }
 
 /** The rows that one store call asks for, and the part of the field's memory that they may take. */
 const [rowsPerCall, memoryPerCall] = [5_000, 1 / 2];
-/** The approximate memory of an entry without its values, and of a scan. */
-const [entryBytes, scanBytes] = [600, 600];
+/** The approximate memory of a scan. */
+const scanBytes = 600;
 const [minFirstSize, maxFirstSize] = [10, 250];
 /** The first size of scans that are read together. Pages of this size share a statement on each replica. */
 const maxSharedSize = 100;
-/** The changed keys that are read together, and the related records that each may need. */
-const lateLimits = { keys: 250, related: 10 };
 /** Beyond these, reading a relation first is given up, and each record's relation is checked instead. */
 const leadingLimits = { ranges: 200, records: 5_000 };
 
@@ -116,7 +125,9 @@ export class Execution {
     }
     // An empty range takes work too, so the queries share a part of what can be refunded.
     const share = Math.min(budget.refundable / 8, memory.maxBytes / scanBytes / 4) / queries.length;
-    const maxRanges = Math.min(maxScans, 1 + Math.floor(share));
+    const maxRanges = this.#deps.expandsFully
+      ? maxScans
+      : Math.min(maxScans, 1 + Math.floor(share));
     return mapUntilStop(clock, led, (query): Planned | Stop => {
       const options = { indexes, order, maxRanges, wordRank: contender?.rankFor(queries) };
       const own = { query, plan: planQuery(model, query, options), isRepeated: led.length > 1 };
@@ -165,18 +176,24 @@ export class Execution {
     const watch = watched.length > 0 ? new ScanWatch(restarts, { hasCrossings }) : undefined;
     const stop = await this.#scan(model, tasks, { isRelated, report, watch });
     if (stop && !isExhausted(stop)) return stop;
-    if (
-      watch &&
-      (!stop || first.addLate) &&
-      !(await this.#catchUp(model, watched, { isRelated, watch }))
-    ) {
-      const [index = ''] = watched.flatMap(({ plan }) => indexesIn(plan));
-      return { stop: 'gap', model: model.name, index };
+    if (watch && (!stop || first.addLate)) {
+      const decide = (results: readonly Undecided[]) => this.#decideRelations(model, results);
+      const failure = await catchUp(this.#deps, {
+        model,
+        tasks: watched,
+        isRelated,
+        watch,
+        decide,
+      });
+      if (failure) return isExhausted(failure) ? { ...failure, leavesHoles: true } : failure;
     }
     if (!stop) return undefined;
-    const index = avoidableIndex(model, first, await indexesOf(model));
+    const indexes = await indexesOf(model);
+    const index = avoidableIndex(model, first, indexes);
+    const { scans } = planQuery(model, first.query, { indexes, order: first.order });
     return {
       ...(index !== undefined && { avoidable: { model: model.name, index } }),
+      lacksRanges: scans.length > first.plan.scans.length,
       ...stop,
       ...(report.advice && { missingIndex: { model: model.name, directive: report.advice } }),
     };
@@ -189,67 +206,10 @@ export class Execution {
         if (this.#deps.budget.left <= 0) return outOfRecords;
         const outcome = await this.#read(model, call, scope);
         if (outcome === 'tooLarge') break;
-        if (outcome || scope.watch?.isBroken) return outcome;
+        if (outcome) return outcome;
       }
     }
     return undefined;
-  }
-
-  /** Reads the records that have changed during the scans, and passes on the matches. Returns false if it cannot. */
-  async #catchUp(
-    model: Model,
-    tasks: readonly Task[],
-    { isRelated, watch }: { isRelated: boolean; watch: ScanWatch },
-  ): Promise<boolean> {
-    const { reads, memory } = this.#deps;
-    const changed = await reads.changedKeys(watch);
-    if (!changed) return false;
-    const keys = changed.filter((key) => !tasks.every((task) => task.has?.(key)));
-    for (let size = Math.min(lateLimits.keys, this.#rowsPerCall); keys.length > 0;) {
-      const held = new HeldMemory(memory);
-      const context = {
-        model,
-        isRelated,
-        omitValues: false,
-        isRereading: true,
-        meter: meterOf(held.hold),
-      } as const;
-      try {
-        const batches = await reads.read([{ kind: 'keys', keys: keys.slice(0, size) }], context);
-        if (isStop(batches) && size === 1) return false;
-        if (isStop(batches)) size = Math.ceil(size / 4);
-        else if (await this.#deliverLate(model, tasks, batches[0]?.edges ?? []))
-          keys.splice(0, size);
-        else return false;
-      } finally {
-        held.release();
-      }
-    }
-    return true;
-  }
-
-  async #deliverLate(
-    model: Model,
-    tasks: readonly Task[],
-    edges: Batch['edges'],
-  ): Promise<boolean> {
-    const { clock, budget } = this.#deps;
-    const results = tasks.map((task) => ({ task, records: [] as Examined[] }));
-    for (const { entry } of edges) {
-      const record = examine(model, { query: { filter: everything, order: [] } }, entry);
-      await mapInSlices(clock, results, ({ task, records }) => {
-        const isMatch = matchesBriefly(task.query.filter, record.row);
-        if (isMatch !== false) records.push({ ...record, isMatch });
-      });
-    }
-    // The scans may have used up the budget.
-    const open = results.flatMap(({ records }) => records.filter(({ isMatch }) => !isMatch));
-    if (open.length > 0) budget.refund(Math.max(0, lateLimits.related * open.length - budget.left));
-    if (await this.#decideRelations(model, results)) return false;
-    return results.every(({ task, records }) => {
-      const found = records.filter(({ isMatch }) => isMatch);
-      return task.addLate?.(found) ?? found.every((record) => !task.add(record));
-    });
   }
 
   /** Reads grow, so that a filter that rejects most records needs few round trips. */
@@ -314,9 +274,10 @@ export class Execution {
     for (const [at, step] of steps.entries()) {
       const batch = batches[at];
       if (!batch) throw new Error('a read has no result');
+      const isWhole = step.task.isWholeResult?.(step.scan, batch);
       const examining = mapUntilStop(
         clock,
-        step.scan.entriesOf(batch),
+        isWhole ? [] : step.scan.entriesOf(batch),
         (entry): Examined | Stop => {
           const record = examine(model, step.task, entry);
           return hold(record.bytes - 2 * valueBytes(entry.cell)) ? record : outOfMemory;
@@ -326,7 +287,7 @@ export class Execution {
       if (isStop(records)) return records;
       const pause = reads.pause();
       if (pause) await pause;
-      results.push({ ...step, batch, records });
+      results.push({ ...step, batch, records, isWhole });
     }
     for (const { task, scan, size, batch } of results) {
       const count = scan.scan.source.kind === 'keys' ? size : batch.edges.length;
@@ -342,11 +303,11 @@ export class Execution {
       const stop = await this.#decideRelations(model, results);
       if (stop) return stop;
     }
-    const deliveries = results.flatMap(({ task, scan, size, batch, records }) => [
+    const deliveries = results.flatMap(({ task, scan, size, batch, records, isWhole }) => [
       ...records.filter(({ isMatch }) => isMatch).map((record) => () => task.add(record)),
       () => {
         scan.advance(batch, size);
-        return task.endBatch?.(scan, records.at(-1));
+        return isWhole ? task.takeWhole?.(scan, batch) : task.endBatch?.(scan, records.at(-1));
       },
     ]);
     const delivering = mapUntilStop(this.#deps.clock, deliveries, (deliver) => deliver());
@@ -355,10 +316,7 @@ export class Execution {
   }
 
   /** Finishes the conditions on long values. Then checks one relation at a time, for all undecided records. */
-  async #decideRelations(
-    model: Model,
-    results: readonly { task: Task; records: readonly Examined[] }[],
-  ): Promise<Stop | undefined> {
+  async #decideRelations(model: Model, results: readonly Undecided[]): Promise<Stop | undefined> {
     let open = results.flatMap(({ task, records }) =>
       records
         .filter(({ isMatch }) => isMatch === undefined)
@@ -451,17 +409,6 @@ export class Execution {
     }
     return { ...query, filter: replaceRelations(query.filter, replacements) };
   }
-}
-
-function examine(
-  { shape }: Model,
-  { keyWeight, query }: Pick<Task, 'keyWeight' | 'query'>,
-  entry: Entry,
-): Examined {
-  const row = keyWeight === undefined ? toRow(shape, entry) : { id: entry.key, values: {} };
-  const bytes = entryBytes + 2 * valueBytes(entry.cell) + decodedBytes(row.values);
-  const isMatch = keyWeight !== undefined || matchesBriefly(query.filter, row);
-  return { entry, row, bytes, isMatch };
 }
 
 function* splitIntoCalls(steps: readonly Step[], maxRows: number): Generator<readonly Step[]> {

@@ -5,7 +5,12 @@ import { withOptions, withTimeLeft } from '../../data/service/call.ts';
 import type { IndexQuery } from '../../data/service/indexes/index-api.ts';
 import { requireIndex } from '../../data/service/indexes/index-lookup.ts';
 import { placeEntry } from '../../data/service/read/find.ts';
-import { maxRestarts, ScanWatch, type Restarts } from '../../data/service/read/watch/scan-watch.ts';
+import {
+  maxRestarts,
+  ScanWatch,
+  type Restarts,
+  BrokenWatch,
+} from '../../data/service/read/watch/scan-watch.ts';
 import type { IndexFlags } from '../../data/service/request-flags.ts';
 import { requestTimes } from '../../data/service/request/request-plan.ts';
 import { checkPage } from '../../data/service/request/validation.ts';
@@ -13,6 +18,7 @@ import type { Call, FindEachResult, Page, ResponseSizeMeter } from '../../data/s
 import { PageOrder } from '../../replication/coordinator/range/range-order.ts';
 import { select } from '../../replication/indexing/selection.ts';
 import { type ReadDeps, findPages } from './reads.ts';
+import { countEntries } from '../../data/service/records/shown-size.ts';
 
 interface IndexPagesRequest {
   readonly model: Model;
@@ -38,24 +44,28 @@ export async function readIndexPages(
   const later = (own: Call): Call =>
     withTimeLeft({ ...own, refusesStale: true }, Math.floor(deadlineMs - clock.monotonicMs()));
   const paid = { bytes: 0 };
-  for (
-    const restarts: Restarts = { count: 0, suspects: [] };
-    restarts.count <= maxRestarts;
-    restarts.count++
-  ) {
+  const metered = (): Call => ({
+    ...call,
+    responseSize: call.responseSize && beyond(paid, call.responseSize),
+  });
+  const restarts: Restarts = { count: 0, suspects: [] };
+  for (; restarts.count <= maxRestarts; restarts.count++) {
     const watch = new ScanWatch(restarts);
-    const metered = { ...call, responseSize: call.responseSize && beyond(paid, call.responseSize) };
-    const found = await find(restarts.count > 0 ? later(metered) : metered, { watch });
-    const changed = await watch.changedKeys(deadlineMs);
+    const found = await find(restarts.count > 0 ? later(metered()) : metered(), { watch }).catch(
+      unlessBroken,
+    );
+    const changed = found && (await watch.changedKeys(deadlineMs));
     if (!changed) continue;
     const among = withoutKeysOfAll(changed, found.pages);
     if (among.length === 0) return found;
-    const moved = await find(later(withOptions(metered, { session: found.session })), { among });
+    const moved = await find(later(withOptions(metered(), { session: found.session })), { among });
     // The rules have ended a page early, so it may lack some of the keys.
     if (moved.pages.some((page) => page.startCursor ?? page.endCursor)) continue;
     const pages = found.pages.map((page, at) =>
       merged(page, moved.pages[at] ?? page, queries[at] ?? {}, index),
     );
+    const { responseSize } = metered();
+    for (const { entry } of pages.flatMap(({ edges }) => edges)) countEntries(responseSize, entry);
     return { pages, session: moved.session };
   }
   throw new StoreError(
@@ -63,6 +73,10 @@ export async function readIndexPages(
     `The query of ${model.name} could not rule out that it missed a record, because its replicas kept changing or failing. Retry it.`,
     { keyspace: model.name },
   );
+}
+
+function unlessBroken(error: unknown): undefined {
+  if (!(error instanceof BrokenWatch)) throw error;
 }
 
 function withoutKeysOfAll(keys: readonly string[], pages: readonly Page[]): readonly string[] {

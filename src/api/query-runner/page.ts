@@ -1,18 +1,22 @@
 import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 import { PageCollector, type PageSize, type Sortable } from '../../data/queries/page-collector.ts';
 import { orderings, scansWords, type Plan } from '../../data/queries/plan.ts';
-import { frontierOf, placeOf } from '../../data/queries/scan-places.ts';
+import { frontierOf, hasShortTerms, placeOf } from '../../data/queries/scan-places.ts';
 import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import { shownBytesOf } from '../../data/service/records/shown-size.ts';
 import type { Entry, Page } from '../../data/service/store.ts';
 import { digestOf, type Position, type QueryCursors } from './cursors.ts';
-import { countOf, type Examined, type Planned, type Task } from './task.ts';
+import { countOf, entryBytes, examine, type Examined, type Planned, type Task } from './task.ts';
 import { OpenScan } from './scan.ts';
 import { outOfMemory, type Stop } from './stops.ts';
+import type { Batch } from './reads.ts';
+import { toRow } from './rows.ts';
+import type { Model } from '../../data/models/model.ts';
 
 /** The state that the pages of one field share. `start` and `end` are in the order of filling. */
 export interface PageRequest {
+  readonly model: Model;
   readonly order: SortOrder;
   readonly size: PageSize;
   /** True if removed fields do not count toward `size`. */
@@ -45,6 +49,8 @@ export class PageTask implements Task {
   readonly #collector: PageCollector<Item>;
   readonly #progress = new Map<OpenScan, { frontier: SortKey; lastKey?: SortKey }>();
   #heldBytes = 0;
+  /** Set instead of the collector's items if the store's own page is the result. */
+  #whole: { scan: OpenScan; entries: readonly Entry[] } | undefined;
 
   /** The task gives up once it has read `maxSorted` records. */
   constructor(
@@ -110,13 +116,37 @@ export class PageTask implements Task {
     return this.#hold() ? undefined : outOfMemory;
   }
 
+  /** True for the first page of one exact scan in order, unless the index may have cut its values or it ended early. */
+  isWholeResult({ scan, count, isReverse }: OpenScan, batch: Batch): boolean {
+    const { size, start, end, model, order } = this.#request;
+    const { scans, ordering } = this.plan;
+    const isFirst = count === 0 && size.offset === 0 && !start && !end;
+    if (!isFirst || scans.length > 1 || !scan.isExact || ordering !== orderings.complete)
+      return false;
+    return isFullPage(batch, size, isReverse) && hasShortTerms(model, scan, order);
+  }
+
+  takeWhole(scan: OpenScan, batch: Batch): Stop | undefined {
+    this.#whole = { scan, entries: scan.entriesOf(batch) };
+    const bytes = entryBytes * batch.edges.length + 2 * charsOf(batch);
+    return this.#request.memory.resize(bytes) ? undefined : outOfMemory;
+  }
+
   has(id: string): boolean {
     return this.#collector.has(id);
   }
 
   addLate(records: readonly Examined[]): boolean {
+    if (records.length === 0) return true;
+    if (this.#whole) {
+      const { scan, entries } = this.#whole;
+      const own = entries.map((entry) => examine(this.#request.model, this, entry));
+      this.#whole = undefined;
+      for (const record of own) this.add(record);
+      if (this.endBatch(scan, own.at(-1))) return false;
+    }
     for (const record of records) this.add(record);
-    return records.length === 0 || (this.#collector.rearrange(this.#frontier()) && this.#hold());
+    return this.#collector.rearrange(this.#frontier()) && this.#hold();
   }
 
   /** Charges the memory of the page and its candidates. Returns false if they do not fit. */
@@ -163,9 +193,7 @@ export class PageTask implements Task {
     const stop = hasMore === undefined ? this.#shortPageEnd() : undefined;
     if (hasMore === undefined && !stop) return undefined;
     const { items } = this.#collector;
-    const edges: QueryEdge[] = [];
-    for (const { content, key } of items)
-      if (content) edges.push(new QueryEdge(content, key, cursors));
+    const edges = this.#edges();
     const last = items.at(-1);
     const position = stop ?? (last && !last.content ? { mark: last.key } : undefined);
     // As in a range, a cursor implies that a record existed on its other side.
@@ -187,6 +215,13 @@ export class PageTask implements Task {
     };
   }
 
+  #edges(): QueryEdge[] {
+    const entries =
+      this.#whole?.entries ??
+      this.#collector.items.map(({ content }) => content).filter((one) => one !== undefined);
+    return entries.map((entry) => new QueryEdge(entry, this.#request));
+  }
+
   #unfinished() {
     return [...this.#progress].filter(([{ isDone }]) => !isDone);
   }
@@ -202,6 +237,7 @@ export class PageTask implements Task {
 
   /** Returns whether a match follows the page, or undefined if the page or this needs more reads. */
   #hasMore(): boolean | undefined {
+    if (this.#whole) return !this.#whole.scan.isDone;
     const { missing, hasPending, items } = this.#collector;
     const unfinished = this.#unfinished();
     if (unfinished.length === 0) return hasPending;
@@ -242,6 +278,21 @@ export class PageTask implements Task {
   }
 }
 
+function isFullPage(batch: Batch, { limit, bytes }: PageSize, isReverse: boolean): boolean {
+  const { length } = batch.edges;
+  const hasMore = isReverse ? batch.hasPreviousPage : batch.hasNextPage;
+  const isStopped = (batch.startCursor ?? batch.endCursor) !== undefined;
+  // A character takes up to three bytes.
+  return !isStopped && (hasMore ? length === limit : length <= limit) && 3 * charsOf(batch) < bytes;
+}
+
+function charsOf({ edges }: Batch): number {
+  let chars = 0;
+  for (const { entry } of edges)
+    for (const { value } of entry.cell.siblings) chars += value?.length ?? 0;
+  return chars;
+}
+
 /** One exact scan reads the same page as the index's own query, so the two share it in the cache. */
 function firstSizeOf(plan: Plan, { offset, limit }: PageSize): number | undefined {
   const { scans, ordering } = plan;
@@ -256,16 +307,15 @@ function firstSizeOf(plan: Plan, { offset, limit }: PageSize): number | undefine
 /** Signs its cursor lazily, because most operations select only the last one, if any. */
 class QueryEdge {
   readonly entry: Entry;
-  readonly #mark: SortKey;
-  readonly #cursors: QueryCursors;
+  readonly #request: PageRequest;
 
-  constructor(entry: Entry, key: SortKey, cursors: QueryCursors) {
+  constructor(entry: Entry, request: PageRequest) {
     this.entry = entry;
-    this.#mark = key;
-    this.#cursors = cursors;
+    this.#request = request;
   }
 
   get cursor(): string {
-    return this.#cursors.sign({ mark: this.#mark });
+    const { cursors, order, model } = this.#request;
+    return cursors.sign({ mark: order.keyOf(toRow(model.shape, this.entry)) });
   }
 }

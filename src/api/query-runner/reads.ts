@@ -40,8 +40,9 @@ import {
   type Exhausted,
   type IndexUnavailable,
   type Stop,
+  type Gap,
 } from './stops.ts';
-import type { ScanWatch } from '../../data/service/read/watch/scan-watch.ts';
+import { type ScanWatch, BrokenWatch } from '../../data/service/read/watch/scan-watch.ts';
 
 export interface ReadDeps {
   readonly store: Store;
@@ -218,7 +219,7 @@ export class QueryReads {
     index: string,
     queries: readonly IndexQuery[],
     context: ReadContext,
-  ): Promise<readonly Batch[] | IndexUnavailable> {
+  ): Promise<readonly Batch[] | IndexUnavailable | Gap> {
     const { store } = this.#deps;
     const keyspace = context.model.name;
     const call = this.#callFor(context);
@@ -232,6 +233,7 @@ export class QueryReads {
       );
       return result.pages;
     } catch (error) {
+      if (error instanceof BrokenWatch) return { stop: 'gap', model: keyspace, index };
       if (context.isRelated && isDenial(error)) return [];
       if (isIndexProblem(error)) return { stop: 'index', model: keyspace, index };
       throw error;

@@ -7,6 +7,7 @@ import { isExhausted, type Exhausted, type IndexName, type Stop } from './stops.
 /** Decides how a field continues after a stop. Each case ends, at the latest, with a plan that uses no index. */
 export class Retries {
   readonly restarts: Restarts = { count: 0, suspects: [] };
+  expandsFully = false;
   readonly #unavailable: IndexName[];
   readonly #avoided: IndexName[] = [];
   /** That of the best plan, whose advice is the most useful. */
@@ -27,13 +28,15 @@ export class Retries {
     const { budget } = run;
     if (isExhausted(stop)) {
       this.#firstExcess ??= stop;
-      if (!stop.avoidable || budget.refundable < budget.spent)
+      const expands = stop.lacksRanges === true && !this.expandsFully;
+      if (!(expands || stop.avoidable) || budget.refundable < budget.spent)
         return limitError(run, this.#firstExcess, this.#unavailable);
-      this.#avoided.push(stop.avoidable);
+      if (expands) this.expandsFully = true;
+      else if (stop.avoidable) this.#avoided.push(stop.avoidable);
     } else if (stop.stop === 'index' || ++this.restarts.count > maxRestarts) {
       this.#unavailable.push(stop);
     }
-    budget.refund(budget.spent);
+    budget.refundAll();
     return undefined;
   }
 }

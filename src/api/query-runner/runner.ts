@@ -19,7 +19,7 @@ import { PageTask, type PageRequest } from './page.ts';
 import { readableOf } from './readable.ts';
 import { QueryReads, type QueryFlags } from './reads.ts';
 import { toRow } from './rows.ts';
-import { isExhausted, isStop, outOfRecords, type Stop } from './stops.ts';
+import { allowsShortPage, isStop, outOfRecords, type Stop } from './stops.ts';
 import type { QueryRunnerDeps, Run } from './run.ts';
 import type { Contender } from './contenders.ts';
 import { runSearch, searchOf } from './search.ts';
@@ -136,6 +136,7 @@ async function attempt<Result>(
       reports,
       restarts: retries.restarts,
       contender,
+      expandsFully: retries.expandsFully,
     });
     try {
       const run = { deps, budget, memory, model, reads, execution, reports, stored, indexes };
@@ -195,8 +196,7 @@ async function readPages(
     );
     stop = await execution.run(model, tasks);
   }
-  // After any other stop, the pages may be able to end early.
-  if (stop && !isExhausted(stop)) return stop;
+  if (stop && !allowsShortPage(stop)) return stop;
   for (const task of tasks) {
     const { shedIds } = task;
     if (shedIds.length === 0) continue;
@@ -243,6 +243,7 @@ async function toPageRequest(
   const upper = before === undefined ? undefined : await cursors.open(before, 'before', readKey);
   if (isStop(upper)) return upper;
   return {
+    model,
     order,
     cursors,
     size: { offset, limit, bytes: deps.pageBytes },

@@ -17,6 +17,10 @@ export interface Exhausted {
   readonly missingIndex?: { readonly model: string; readonly directive: string };
   /** An index of the plan, without which the query may need fewer records. */
   readonly avoidable?: IndexName | undefined;
+  /** True if the plan fixed fewer fields than it could have, to save ranges. */
+  readonly lacksRanges?: boolean;
+  /** True if even the part that was scanned may lack matches, so that a page cannot end early. */
+  readonly leavesHoles?: true;
 }
 
 /** An index that cannot be read now. The query starts again without it. */
@@ -38,6 +42,10 @@ export function isStop(outcome: object | undefined): outcome is Stop {
 
 export function isExhausted(stop: Stop): stop is Exhausted {
   return stop.stop === 'records' || stop.stop === 'memory';
+}
+
+export function allowsShortPage(stop: Stop): boolean {
+  return isExhausted(stop) && !stop.leavesHoles;
 }
 
 /** Like `mapInSlices`, but ends at the first stop, and returns that. */

@@ -1,11 +1,16 @@
 import type { ImpliedFilters } from '../../data/queries/implied-filter.ts';
-import type { Row } from '../../data/queries/matches.ts';
+import { matchesBriefly, type Row } from '../../data/queries/matches.ts';
 import type { PlanOptions } from '../../data/queries/plan.ts';
 import type { Query } from '../../data/queries/query.ts';
 import type { RulePlan } from '../../data/queries/rule-plan.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { OpenScan } from './scan.ts';
 import type { Stop } from './stops.ts';
+import type { Batch } from './reads.ts';
+import { toRow } from './rows.ts';
+import { decodedBytes } from './decode-values.ts';
+import type { Model } from '../../data/models/model.ts';
+import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 
 export interface Planned extends RulePlan {
   readonly query: Pick<Query, 'filter' | 'order'>;
@@ -21,6 +26,12 @@ export interface Examined {
   isMatch: boolean | undefined;
 }
 
+/** Records of a task, of which some may not have their `isMatch` yet. */
+export interface Undecided {
+  readonly task: Task;
+  readonly records: readonly Examined[];
+}
+
 /** A planned query and the consumer of its matches. A consumer that returns a stop ends the reads of all tasks. */
 export interface Task extends Planned {
   /** Set if the task needs only IDs. It is the part of a record that each one counts as. */
@@ -33,6 +44,9 @@ export interface Task extends Planned {
   add(record: Examined): Stop | undefined;
   /** Called after the matches of a batch, with its last record, which need not match. */
   endBatch?(scan: OpenScan, last: Examined | undefined): Stop | undefined;
+  /** Reports whether a batch is the task's result as it is. It then goes to `takeWhole` without being examined. */
+  isWholeResult?(scan: OpenScan, batch: Batch): boolean;
+  takeWhole?(scan: OpenScan, batch: Batch): Stop | undefined;
   /** Reports whether the task has taken a record, which then need not be read again if it has changed. */
   has?(id: string): boolean;
   /**
@@ -63,4 +77,18 @@ export function countOf(scans: readonly OpenScan[]): number {
 /** Reports whether a record can move past the scans of a query. */
 export function canMove({ plan }: Planned): boolean {
   return plan.hasCrossings === true || plan.scans.some(({ isStable }) => !isStable);
+}
+
+/** The approximate memory of an entry without its values. */
+export const entryBytes = 600;
+
+export function examine(
+  { shape }: Model,
+  { keyWeight, query }: Pick<Task, 'keyWeight' | 'query'>,
+  entry: Entry,
+): Examined {
+  const row = keyWeight === undefined ? toRow(shape, entry) : { id: entry.key, values: {} };
+  const bytes = entryBytes + 2 * valueBytes(entry.cell) + decodedBytes(row.values);
+  const isMatch = keyWeight !== undefined || matchesBriefly(query.filter, row);
+  return { entry, row, bytes, isMatch };
 }

@@ -1,7 +1,9 @@
 import { indexLimits } from '../../replication/indexing/definition.ts';
 import { varies, type Scan } from './plan.ts';
 import type { Scalar } from './query.ts';
-import type { SortKey, SortOrder } from './sort-order.ts';
+import { isId, type SortKey, type SortOrder } from './sort-order.ts';
+import type { Model } from '../models/model.ts';
+import { namedTypeOf } from '../models/field-types.ts';
 
 /** A place in a scan's source: values of the fields that vary in it, and the ID if they are complete. */
 export interface Place {
@@ -64,6 +66,25 @@ export function frontierOf(
     left -= bytes;
   }
   return sortKey;
+}
+
+const shortTypes: ReadonlySet<string> = new Set(['Int', 'Float', 'Boolean', 'Date', 'DateTime']);
+
+/** Reports whether a scan is of an index that cuts none of its terms, and so lists the records exactly in order. */
+export function hasShortTerms(
+  { shape }: Model,
+  { source, sortedBy }: Scan,
+  order: SortOrder,
+): boolean {
+  if (source.kind !== 'index') return false;
+  const isShort = (name: string | undefined): boolean =>
+    shape.fields.some(
+      (field) => field.name === name && shortTypes.has(namedTypeOf(field.type).name),
+    );
+  return (
+    3 * termBytesOf(source.conditions.equal?.join() ?? '') < indexLimits.termBytes / 2 &&
+    order.fields.every(({ path }, at) => sortedBy[at] !== varies || isId(path) || isShort(path[0]))
+  );
 }
 
 /** An upper bound. A large number is longer in a term than in JSON, by its exponent and tags. */

@@ -34,7 +34,7 @@ export interface ScanFlags extends ValueFlags {
 export interface IndexFlags extends ScanFlags {
   /** Set by a typed query whose records can move within the index. */
   readonly watch?: ScanWatch | undefined;
-  /** If set, the index is not scanned. The page has all matches among these keys, of which there must be at least one. */
+  /** If set, the index is not scanned. The candidates are these keys, of which there must be at least one. */
   readonly among?: readonly string[] | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { IndexDefinition } from '../../../replication/indexing/definition.t
 import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import type { Charged } from './byte-budget.ts';
 import type { Span } from './log-tail.ts';
-import { maxWatchMs, type Moment } from './moment.ts';
+import { maxWatchMs, type Moment, type Confirmations } from './moment.ts';
 
 /** The replicas whose responses made up a result. Entries with the same witnesses share one object. */
 export interface Witnesses {
@@ -108,6 +108,14 @@ export class CacheEntry<T = unknown> implements Charged {
       if (!earliest || checked.monotonicMs < earliest.monotonicMs) earliest = checked;
     }
     return earliest && earliest.monotonicMs > this.#start.monotonicMs ? earliest : this.#start;
+  }
+
+  /** Set if the value is what each witness held at its latest poll. */
+  get confirmations(): Confirmations | undefined {
+    const isConfirmed = ({ checked: { monotonicMs } }: Span): boolean =>
+      monotonicMs > this.received.monotonicMs && this.isYoung(monotonicMs);
+    if (this.changedRows || !this.witnesses?.spans.every(isConfirmed)) return undefined;
+    return this.witnesses.spans.map(({ tail, checked }) => [tail.replica.id, checked]);
   }
 
   /** A poll that starts when the entry is not young proves nothing, because it need not report its partition. */

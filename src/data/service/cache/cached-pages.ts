@@ -20,6 +20,7 @@ import type { CachedRead, ReadCache } from './read-cache.ts';
 import { detached } from '../../../base/runtime/detached.ts';
 import { cellBytes, detachedCell, nextExpiryMs } from './sizes.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
+import type { Confirmations } from './moment.ts';
 
 interface Row {
   readonly key: string;
@@ -35,6 +36,7 @@ interface Page {
   /** For a count, which has no rows: when it changes without a write, and the memory that it takes. */
   readonly expiresAtMs?: number;
   readonly extraBytes?: number;
+  readonly confirmations?: Confirmations | undefined;
 }
 
 export interface PageDeps {
@@ -129,7 +131,7 @@ class PageRead<P extends Page> {
       lookup.count('hit');
       const receipt = lookup.serveBounded(entry, entry.value.receipt);
       lookup.finish();
-      return { ...entry.value, receipt };
+      return { ...entry.value, receipt, confirmations: entry.confirmations };
     }
     if (entry && lookup.canValidate(entry)) {
       const polling = lookup.poll([entry]);
@@ -141,7 +143,7 @@ class PageRead<P extends Page> {
         lookup.count('validated');
         const receipt = lookup.serveValidated(entry, witnesses);
         lookup.finish(false);
-        return { ...entry.value, receipt };
+        return { ...entry.value, receipt, confirmations: entry.confirmations };
       }
     }
     // Without a read to share, do not wait, so that the next request finds this one's read.

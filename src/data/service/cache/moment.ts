@@ -23,3 +23,6 @@ export function momentOf(clock: Clock): Moment {
 export function ageMs(then: Moment, now: Moment): number {
   return Math.max(0, now.monotonicMs - then.monotonicMs, now.wallMs - then.wallMs - suspendSlackMs);
 }
+
+/** The polls that have confirmed a result. Two results with the same one are from one moment of that replica. */
+export type Confirmations = readonly (readonly [replica: string, poll: Moment])[];

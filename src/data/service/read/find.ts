@@ -67,21 +67,19 @@ import type {
   FindEachResult,
   Page,
   RangeResult,
+  ReadHorizon,
   RequestArguments,
   ResponseSizeMeter,
-  ReadHorizon,
 } from '../store.ts';
 import { floorsWithin, sessionAfterPage } from './range-page.ts';
-import { type Reader, type ReadOptions, mayTrim } from './reader.ts';
+import { mayTrim, type Reader, type ReadOptions } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { forReading } from '../../../replication/causality/trimmed-cell.ts';
 import { SharedCalls } from '../../../replication/coordinator/find/shared-calls.ts';
-import type { EntryRead } from './entry-read.ts';
-import { PageOrder } from '../../../replication/coordinator/range/range-order.ts';
-import { combineReceipts } from '../../../replication/coordinator/receipt.ts';
 import type { Demands } from './watch/scan-watch.ts';
+import { listKeys, pageAmong, type ListedKeys } from './find-among.ts';
 
 export interface FindDeps {
   readonly coordinator: Deps;
@@ -174,7 +172,7 @@ interface IndexRead {
   /** Reads the session's keys that have a prefix, once. Undefined at a level that ignores the session. */
   readonly knownCells: ((keyPrefix: string) => Promise<KnownCells | undefined>) | undefined;
   /** The keys of `flags.among`. */
-  readonly among?: readonly EntryRead[];
+  readonly among?: ListedKeys;
   readonly flags: IndexFlags;
   readonly calls?: SharedCalls | undefined;
 }
@@ -188,15 +186,8 @@ async function startIndexRead(
   const index = await resolveIndex(deps, scope, args.index);
   const readOptions = { ...resolved, session };
   if (args.among) {
-    const reads = await deps.reader.readMany({ keyspace, keys: args.among }, { readOptions });
-    return {
-      keyspace,
-      index,
-      readOptions,
-      knownCells: undefined,
-      among: [...reads.values()],
-      flags: args,
-    };
+    const among = await listKeys(deps, args.among, { keyspace, index, readOptions });
+    return { keyspace, index, readOptions, knownCells: undefined, among, flags: args };
   }
   if (resolved.level.floor === 'none')
     return { keyspace, index, readOptions, knownCells: undefined, flags: args };
@@ -341,14 +332,15 @@ async function readPage(
       args,
     );
   const scan = { limit, reverse, bounds, keyPrefix, positionOf, calls };
-  if (among) return pageAmong(clock, among, scan);
+  if (among) return pageAmong(deps.coordinator, among, scan);
   const { from, to } = selection.exact ?? selection;
   const { merges, isLww } = policies[keyspace.conflicts];
   const placement = args.ignoresSiblings && !merges && !isLww ? '\0current' : '';
   const known = knownCells && (await knownCells(keyPrefix));
   const variant = `${from}\0${to}\0${keyPrefix}${placement}`;
   const read = (demands?: Demands): Promise<FoundPage> => {
-    const options = demands ? reflecting(readOptions, demands.sinceMs) : readOptions;
+    const options =
+      demands?.sinceMs === undefined ? readOptions : reflecting(readOptions, demands.sinceMs);
     const own = { ...scan, known, witnesses: demands?.witnesses };
     return readForSession(deps, { keyspace, selection, variant }, own, options);
   };
@@ -365,6 +357,7 @@ async function readPage(
     reverse,
     plan,
     sinceMs,
+    isBounded: readOptions.bound?.maxAgeMs !== undefined,
     known,
     read,
   });
@@ -412,21 +405,6 @@ async function readForSession(
   if (!(checks instanceof Promise ? await checks : checks).includes(false)) return page;
   const covered = await readIndex(deps, target, scan, withBoundForSession(readOptions));
   return readOptions.bound ? asFresh(covered) : covered;
-}
-
-async function pageAmong(
-  clock: Clock,
-  reads: readonly EntryRead[],
-  { bounds, reverse, keyPrefix, positionOf }: IndexScan,
-): Promise<IndexPage> {
-  const placed = await mapWithPauses(clock, reads, ({ entry: { key, cell } }) => {
-    const position = key.startsWith(keyPrefix) ? positionOf(key, cell) : undefined;
-    return position !== undefined && contains(bounds, position) ? [{ key, cell, position }] : [];
-  });
-  const order = new PageOrder(reverse);
-  const rows = placed.flat().sort((a, b) => order.compare(a.position, b.position));
-  const receipt = combineReceipts(reads.map((read) => read.receipt));
-  return { rows, more: false, foreignRows: 0, receipt };
 }
 
 interface IndexSelection {

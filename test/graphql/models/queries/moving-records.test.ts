@@ -20,6 +20,11 @@ describe('while cards change their column and rank', () => {
   const [inColumns, onBoard] = ['column: { in: [0, 1, 2] }', 'boardId: { eq: "b" }'];
   const lists = {
     columns: [`cards(where: { ${inColumns} }, ${byRank}, first: 8) ${nodes}`, low],
+    covered: [`cards(where: { ${onBoard} }, ${byRank}, first: 8) ${nodes}`, low],
+    bounded: [
+      `cards(where: { ${inColumns} }, ${byRank}, first: 8, maxStalenessMs: 200) ${nodes}`,
+      low,
+    ],
     offset: [`cards(where: { ${inColumns} }, ${byRank}, offset: 8, first: 8) ${nodes}`, high],
     filtered: [`cards(where: { ${onBoard}, size: { eq: 1 } }, ${byRank}, last: 8) ${nodes}`, high],
     named: [`cardsByRank(boardId: "b", first: 16) ${nodes}`, [...low, ...high]],
@@ -240,3 +245,49 @@ test.each([
     expect(await count(query, { maxScannedRecords })).toBe(expected);
   }),
 );
+
+test('a relation whose parents have many records expands its values after all', () =>
+  withRunner(async ({ fill, count }) => {
+    await fill(
+      'Board',
+      numbered(4, (n) => ({ name: `${n}` }), 'b'),
+    );
+    await fill(
+      'Task',
+      numbered(120, (n) => ({ boardId: `b0000${n % 4}`, rank: -1 })),
+    );
+    const filter = related('tasks', eq('rank', ...Array(20).keys()));
+    expect(await count({ model: 'Board', filter }, { maxScannedRecords: 100 })).toBe(0);
+  }));
+
+describe('a list of several ranges', () => {
+  const query = { filter: eq('boardId', 'a', 'b') };
+
+  test.each([
+    [30, { timeoutMs: 100 }],
+    [300, {}],
+  ])('takes three round trips of %i ms, with %j', (tripMs, options) =>
+    withRunner(async ({ fill, page, world, services: { clock } }) => {
+      await fill('Task', [['t', { boardId: 'a' }]]);
+      world.network.delay = () => tripMs / 2;
+      const changes = { options, scope: { bypassesCache: true } };
+      for (let done = 0; done < 20; done++) await page({}, {}, changes);
+      const startMs = clock.monotonicMs();
+      expect(idsOf(await page(query, {}, changes))).toEqual(['t']);
+      expect(clock.monotonicMs() - startMs).toBeLessThan(4 * tripMs);
+    }),
+  );
+
+  test('is served from memory within a staleness bound, unless its ranges differ in age', () =>
+    withRunner(async ({ fill, page, world, there }) => {
+      await fill('Task', [['t', { boardId: 'a' }]]);
+      const read = (one) =>
+        world.sleep(30).then(() => page(one, {}, { options: { maxStalenessMs: 30_000 } }));
+      for (let done = 0; done < 4; done++) await read(query);
+      expect((await read(query)).receipt.answered).toBe(0);
+      await there.run('mutation { updateTask(id: "t", input: { boardId: "b" }) { id } }');
+      // This renews the range of "a", and leaves that of "b" as it was.
+      await page({ filter: eq('boardId', 'a', 'c') }, {});
+      expect(idsOf(await read(query))).toEqual(['t']);
+    }));
+});

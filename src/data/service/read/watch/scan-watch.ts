@@ -8,21 +8,28 @@ import type { Keyspace } from '../../../metadata/keyspaces/keyspace.ts';
 import { boundsOfTrails, Trail, type PageRange } from './trail.ts';
 import { WitnessLogs, type WatchDeps } from './witness-logs.ts';
 import type { Plan } from '../../../../replication/coordinator/plan.ts';
+import type { Confirmations, Moment } from '../../cache/moment.ts';
 
 /** The read of one page of an index. */
 export interface WatchedPage extends PageRange {
   readonly keyspace: Keyspace;
   readonly plan: Plan;
+  readonly isBounded: boolean;
   /** A time that this read and the query's later ones reflect, unless they have a staleness bound. */
   readonly sinceMs: number;
   /** The session's keys, which are placed by versions that the witnesses may lack. */
   readonly known: ReadonlyMap<string, unknown> | undefined;
-  readonly read: (demands?: Demands) => Promise<FoundPage>;
+  readonly read: (demands?: Demands) => Promise<ConfirmedPage>;
 }
+
+type ConfirmedPage = FoundPage & { readonly confirmations?: Confirmations | undefined };
+
+/** Ends a store call whose query must start again. */
+export class BrokenWatch extends Error {}
 
 export interface Demands {
   /** The page must reflect this time, whatever its staleness bound. */
-  readonly sinceMs: number;
+  readonly sinceMs?: number;
   /** The replicas that must list it. Default: any quorum. */
   readonly witnesses?: readonly string[];
 }
@@ -55,6 +62,10 @@ export class ScanWatch {
   readonly #quorums = new Map<string, readonly string[]>();
   #ranking: readonly string[] | undefined;
   #logs: WitnessLogs | undefined;
+  /** The one poll of each replica that has confirmed all pages so far. Such pages need no further check. */
+  #polls: Map<string, Moment> | undefined = new Map();
+  /** Set by the first read. The watch then hopes for such pages, and asks no replica for its position. */
+  #allowsStale: boolean | undefined;
   #isBroken = false;
 
   /** With `hasCrossings`, a key can also move from one range to another. */
@@ -64,26 +75,23 @@ export class ScanWatch {
     this.#isPrepared = hasCrossings || restarts.count > 0;
   }
 
-  get isBroken(): boolean {
-    return this.#isBroken;
-  }
-
+  /** Throws `BrokenWatch` as soon as further pages would be of no use. */
   async read(deps: WatchDeps, request: WatchedPage): Promise<FoundPage> {
     const { keyspace, bounds, read } = request;
     const sinceMs = this.#restarts.count > 0 ? undefined : request.sinceMs;
+    this.#allowsStale ??= request.isBounded && this.#restarts.count === 0;
     const logs = (this.#logs ??= new WitnessLogs(deps, keyspace, sinceMs));
     const trail = this.#trailOf(request);
     const isContinued = !trail.startsWith(bounds);
-    if (isContinued && !canCheck(logs, trail)) this.#break();
-    if (this.#isBroken) return read();
+    if (isContinued && !this.#canContinue(logs, trail)) this.#break();
+    if (this.#isBroken) throw new BrokenWatch();
     const fixed =
       this.#isPrepared || isContinued
         ? (trail.witnesses ?? this.#quorumFor(deps, request))
         : undefined;
     const page = await (fixed ? this.#readFrom(logs, fixed, request) : read());
     trail.add(page, request, fixed);
-    for (const key of request.known?.keys() ?? []) this.#sessionKeys.add(key);
-    if (this.#needsCheck(trail) && !canCheck(logs, trail)) this.#break();
+    this.#note(page, request);
     return page;
   }
 
@@ -91,29 +99,53 @@ export class ScanWatch {
   async changedKeys(deadlineMs: number): Promise<readonly string[] | undefined> {
     if (this.#isBroken) return undefined;
     const logs = this.#logs;
-    const trails = [...this.#trails.values()].filter((trail) => this.#needsCheck(trail));
-    if (!logs || trails.length === 0) return [];
-    const { clock, metrics } = logs.deps.coordinator;
-    const part = { bounds: boundsOfTrails(trails), maxKeys: maxChangedKeys };
-    const witnesses = [...new Set(trails.flatMap((trail) => trail.witnesses ?? []))];
-    const waitMs = 2 * this.#patienceMs(deadlineMs - clock.monotonicMs());
-    const lists = await Promise.all(
-      witnesses.map((id) => withTimeout(clock, logs.changedKeys(id, part, deadlineMs), waitMs)),
+    const trails = [...this.#trails.values()].filter(
+      ({ isAtomic }) => this.#hasCrossings || !isAtomic,
     );
-    const failed = witnesses.filter((_, at) => !lists[at]);
+    if (!logs || trails.length === 0) return [];
     const prefixes = [...new Set(trails.map(({ keyPrefix }) => keyPrefix))];
-    if (failed.length > 0 || logs.haveKeysMoved(prefixes.map(prefixBounds))) {
-      this.#break(failed);
+    const logged = await this.#loggedKeys(logs, trails, deadlineMs);
+    if (!logged || logs.haveKeysMoved(prefixes.map(prefixBounds))) {
+      this.#break();
       return undefined;
     }
     const all = new Set([
-      ...lists.flatMap((list) => list ?? []),
+      ...logged,
       ...trails.flatMap(({ strays }) => strays),
       ...this.#sessionKeys,
     ]);
     const keys = [...all].filter((key) => prefixes.some((prefix) => key.startsWith(prefix)));
-    metrics.scanChecks.inc({ result: keys.length > 0 ? 'changed' : 'unchanged' });
+    logs.deps.coordinator.metrics.scanChecks.inc({
+      result: keys.length > 0 ? 'changed' : 'unchanged',
+    });
     return keys;
+  }
+
+  async #loggedKeys(logs: WitnessLogs, trails: readonly Trail[], deadlineMs: number) {
+    if (this.#polls && trails.every(({ witnesses }) => witnesses)) return [];
+    if (!trails.every((trail) => canCheck(logs, trail))) return undefined;
+    const part = { bounds: boundsOfTrails(trails), maxKeys: maxChangedKeys };
+    const witnesses = [...new Set(trails.flatMap((trail) => trail.witnesses ?? []))];
+    const waitMs = this.#patienceMs(logs.deps, witnesses, deadlineMs);
+    const { clock } = logs.deps.coordinator;
+    const polls = witnesses.map((id) => logs.changedKeys(id, part, deadlineMs));
+    // If all are slow, others would be no quicker.
+    if (polls.length > 1) await withTimeout(clock, Promise.race(polls), 2 * waitMs);
+    const lists = await Promise.all(polls.map((poll) => withTimeout(clock, poll, waitMs)));
+    this.#restarts.suspects.push(...witnesses.filter((_, at) => !lists[at]));
+    return lists.every((list) => list !== undefined) ? lists.flat() : undefined;
+  }
+
+  #canContinue(logs: WitnessLogs, trail: Trail): boolean {
+    return canCheck(logs, trail) || Boolean(this.#allowsStale && this.#polls && trail.witnesses);
+  }
+
+  #note({ confirmations }: ConfirmedPage, { known }: WatchedPage): void {
+    for (const key of known?.keys() ?? []) this.#sessionKeys.add(key);
+    const polls = this.#polls;
+    if (polls && confirmations?.every(([id, poll]) => (polls.get(id) ?? poll) === poll))
+      for (const [id, poll] of confirmations) polls.set(id, poll);
+    else this.#polls = undefined;
   }
 
   #trailOf(request: WatchedPage): Trail {
@@ -124,19 +156,21 @@ export class ScanWatch {
     return trail;
   }
 
-  #needsCheck({ isAtomic }: Trail): boolean {
-    return this.#hasCrossings || !isAtomic;
-  }
-
-  #break(suspects: readonly string[] = []): void {
+  #break(): void {
     if (!this.#isBroken)
       this.#logs?.deps.coordinator.metrics.scanChecks.inc({ result: 'restarted' });
     this.#isBroken = true;
-    this.#restarts.suspects.push(...suspects);
   }
 
-  #patienceMs(leftMs: number): number {
-    return Math.min(patienceMs * 2 ** this.#restarts.count, leftMs / 4);
+  /** Allows twice the usual time of two calls, and leaves most of the rest for another attempt. */
+  #patienceMs(
+    { cluster, coordinator }: WatchDeps,
+    witnesses: readonly string[],
+    deadlineMs: number,
+  ): number {
+    const usualMs = Math.max(0, ...witnesses.map((id) => cluster.replica(id)?.latencyMs ?? 0));
+    const leftMs = deadlineMs - coordinator.clock.monotonicMs();
+    return 4 * usualMs + Math.min(patienceMs * 2 ** this.#restarts.count, leftMs / 4);
   }
 
   /** If the witnesses fail or are slow, an ordinary read shows which replicas work, or gives the request's error. */
@@ -144,21 +178,31 @@ export class ScanWatch {
     logs: WitnessLogs,
     witnesses: readonly string[],
     request: WatchedPage,
-  ): Promise<FoundPage> {
+  ): Promise<ConfirmedPage> {
     const { clock } = logs.deps.coordinator;
     const { plan, read } = request;
-    const reading = readAfterPositions(logs, witnesses, request).catch(() => undefined);
-    const waitMs = this.#patienceMs(plan.deadlineMs - clock.monotonicMs());
-    const timely = await withTimeout(clock, reading, waitMs);
+    const reading = (
+      this.#allowsStale ? read({ witnesses }) : readAfterPositions(logs, witnesses, request)
+    ).catch(() => undefined);
+    const timely = await withTimeout(
+      clock,
+      reading,
+      this.#patienceMs(logs.deps, witnesses, plan.deadlineMs),
+    );
     if (timely) return timely;
-    const hasPositions = witnesses.every((id) => logs.hasPosition(id));
-    const other = read({ sinceMs: clock.monotonicMs() });
-    const late = await Promise.race([reading, other.then(() => undefined)]);
+    const sinceMs = clock.monotonicMs();
+    const other = read({ sinceMs });
+    // The witnesses may have two calls to make, so they get as much time again.
+    const graced = other.then(
+      () => withTimeout(clock, reading, clock.monotonicMs() - sinceMs),
+      () => reading,
+    );
+    const late = await Promise.race([reading, graced]);
     if (late) return late;
-    const page = await other;
-    const absent = witnesses.filter((id) => !page.listing.witnesses?.includes(id));
-    if (absent.length > 0 || !hasPositions) this.#break(absent);
-    return page;
+    const { listing } = await other;
+    this.#restarts.suspects.push(...witnesses.filter((id) => !listing.witnesses?.includes(id)));
+    this.#break();
+    throw new BrokenWatch();
   }
 
   /** Takes the first replicas of each condition in one ranking, so that all ranges have the same witnesses for a key. */
@@ -178,8 +222,8 @@ export class ScanWatch {
   }
 }
 
-function canCheck(logs: WitnessLogs, { witnesses }: Trail): boolean {
-  return witnesses?.every((id) => logs.hasPosition(id)) ?? false;
+function canCheck(logs: WitnessLogs, { witnesses, mayBeStale }: Trail): boolean {
+  return !mayBeStale && witnesses?.every((id) => logs.hasPosition(id)) === true;
 }
 
 /** Equal queries prefer the same replicas, and so share their cached pages. Different ones spread the load. */
@@ -191,8 +235,12 @@ function rankReplicas(
   const { targets } = cluster.placeScan(keyspace);
   const first = crc32(selection.from) % targets.length;
   return sortByHealth([...targets.slice(first), ...targets.slice(0, first)], 'read')
-    .flatMap(({ replica }) => (replica.votes ? replica.id : []))
-    .sort((a, b) => suspects.lastIndexOf(a) - suspects.lastIndexOf(b));
+    .map(({ replica: { id, votes } }) => ({
+      id,
+      rank: votes ? suspects.lastIndexOf(id) : suspects.length,
+    }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ id }) => id);
 }
 
 async function readAfterPositions(

@@ -23,6 +23,8 @@ export class Trail {
   witnesses: readonly string[] | undefined;
   /** True if each witness listed the whole trail at one moment, so that no key can have moved past the scan. */
   isAtomic = true;
+  /** True if no replica was asked for some page, which may then be older than any position in their logs. */
+  mayBeStale = false;
   readonly spans: Span[] = [];
   readonly strays: string[] = [];
   readonly #firstBounds: Span;
@@ -42,10 +44,8 @@ export class Trail {
   add(page: FoundPage, range: PageRange, required?: readonly string[]): void {
     const { witnesses, isAtomic, strays } = page.listing;
     if (this.spans.length === 0) this.witnesses = required ?? witnesses;
-    // A page that no replica was asked for may be older than any position in their logs.
-    const isStale = page.receipt.answered === 0;
-    if (isStale || !this.witnesses?.every((id) => witnesses?.includes(id)))
-      this.witnesses = undefined;
+    if (!this.witnesses?.every((id) => witnesses?.includes(id))) this.witnesses = undefined;
+    this.mayBeStale ||= page.receipt.answered === 0;
     // A validated page has not changed on its witnesses since before it was read.
     const isSettled = isAtomic || (witnesses !== undefined && page.receipt.validated === true);
     if (!isSettled || !this.startsWith(range.bounds)) this.isAtomic = false;
