@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import pg from 'pg';
 import { apiKeys, signIn } from './datasets/setup.ts';
 import type { Running } from './harness/contender.ts';
+import { send as insist } from './harness/fill.ts';
 import { usageOf } from './harness/machine.ts';
 import { product } from './harness/product.ts';
 import { median, whole } from './harness/table.ts';
@@ -89,6 +90,8 @@ async function measure(gateway: Running, databases: readonly pg.Client[]): Promi
     const startMs = performance.now();
     await growNotes(databases, stored, records);
     stored = records;
+    // The gateway may have given up on a replica whose table was locked.
+    await insist(gateway.origin, 0, { query: '{ notes(consistency: ALL) { nodes { id } } }' });
     const seconds = whole((performance.now() - startMs) / 1_000);
     console.log(
       `${whole(records)} records, copied in SQL from ${whole(blockSize)} real ones in ${seconds} s`,

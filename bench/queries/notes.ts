@@ -65,7 +65,14 @@ export async function growNotes(databases: readonly pg.Client[], from: number, t
     const copied = fields
       .map(({ name }) => name)
       .filter((name) => !['key', 'token'].includes(name));
-    await database.query(`set quorate.writes_entries = 'on'; set work_mem = '128MB'`);
+    // Building an index again is several times faster than inserting into it.
+    const { rows: indexes } = await database.query(
+      `select indexname, indexdef from pg_indexes where tablename = 'cells' and indexname <> 'cells_pkey'`,
+    );
+    await database.query(`begin; set local quorate.writes_entries = 'on'; set local enable_nestloop = off;
+      set local work_mem = '128MB'; set local maintenance_work_mem = '128MB';
+      drop index ${indexes.map(({ indexname }) => indexname).join()};
+      alter table index_entries drop constraint index_entries_pkey`);
     await database.query(
       `with originals as materialized (
          select *, array_position($3::text[], key) - 1 as nth from cells where key = any ($3)),
@@ -76,10 +83,11 @@ export async function growNotes(databases: readonly pg.Client[], from: number, t
          join originals o on o.nth = n.nth % ${blockSize} order by n.key collate "C"
          returning tenant, keyspace, key, terms)
        insert into index_entries (tenant, keyspace, position)
-       select tenant, keyspace, unnest(string_to_array(terms, E'\\x01')) || E'\\x01' || key from added order by 3`,
+       select tenant, keyspace, unnest(string_to_array(terms, E'\\x01')) || E'\\x01' || key from added`,
       values,
     );
-    await database.query('reset all');
+    await database.query(`${indexes.map(({ indexdef }) => indexdef).join(';')};
+      alter table index_entries add primary key (tenant, keyspace, position); commit`);
     await database.query('vacuum analyze cells, index_entries');
   };
   await Promise.all(databases.map(grow));
