@@ -1,5 +1,8 @@
 import { expect, jest, test } from '@jest/globals';
-import { admin, user, withModels } from '../support.ts';
+import { Admission } from '../../../../src/security/quotas/admission.ts';
+import { createModelSchema } from '../../../../src/api/graphql/models/model-schema.ts';
+import { withGateways } from '../push/support.ts';
+import { admin, baseSchema, clientOf, servicesOf, user, withModels } from '../support.ts';
 
 const mine = 'value.owner == auth.sub';
 const sdl = ({ when = mine, settings = '', fields = '"owner"' } = {}) => `
@@ -114,3 +117,37 @@ test('a subscription learns from the indexes which records its user can see', ()
       await events.close();
     },
   ));
+
+test('a user with too many records to sort gets them from a scan in order', () =>
+  withModels(sdl({ fields: '"owner", "rank"' }), async ({ put, services, schema, reads }) => {
+    await fill(put);
+    const { clock, admission } = services;
+    const queryLimits = { ...admission.queryLimits, scannedRecords: 10 };
+    const limited = new Admission({ clock, quotaOf: () => ({}), queryLimits });
+    const { run } = clientOf(schema, { ...services, admission: limited });
+    const lists = ['a', 'b', 'c', 'd', 'e'].map((alias) => `${alias}: notes { nodes { id } }`);
+    expect(idsOf((await run(`{ ${lists[0]} }`, { as })).data.a)).toBe('n0 n3 n5');
+    expect(sourcesOf(reads)).toEqual(['byOwner', 'range']);
+    // The scan limit does not make a plain list fail.
+    const { data } = await run(`{ ${lists.join(' ')} }`, { as });
+    expect(Object.values(data).map(idsOf)).toEqual(Array(5).fill('n0 n3 n5'));
+  }));
+
+test('the owner can be a renamed field, with a default that older records lack', () =>
+  withGateways(async ({ world, here }) => {
+    const owned = (name, more = '') => `
+      type Note @model @index(name: "byOwner", fields: ["${name}"]) @allow(to: [READ], when: "value.${name} == auth.sub") {
+        id: ID! rank: Int ${name}: ID! @default(value: "ada") ${more}
+      }`;
+    await here.push('type Note @model { id: ID! rank: Int }');
+    await here.put('Note', 'old', {});
+    await here.push(owned('owner'));
+    for (const owner of ['ada', 'bob']) await here.put('Note', owner, { owner });
+    await here.push(owned('author', '@renamed(from: "owner")'));
+    await world.sleep(10_000);
+    const { compiled } = await here.schemas.reload('t');
+    const { services, reads } = servicesOf(world.gateways[0], { schemas: here.schemas });
+    const { run } = clientOf(createModelSchema(baseSchema, compiled), services);
+    expect(idsOf((await run('{ notes { nodes { id } } }', { as })).data.notes)).toBe('ada old');
+    expect(sourcesOf(reads)).toEqual(['byOwner']);
+  }));
