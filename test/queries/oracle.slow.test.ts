@@ -19,7 +19,7 @@ import {
 import { withOverrides } from '../simulation/controls/stores.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { runSeed } from '../support/seed.ts';
-import { randomQuery } from './oracle/queries.ts';
+import { countQuery, randomQuery, searchQuery } from './oracle/queries.ts';
 import { differences, isWalkOf, maxParents, observe } from './oracle/requests.ts';
 import { pagingOf, readPage, walk } from './oracle/requests.ts';
 import { diceOf, randomRecords, randomSchema, sdlOf } from './oracle/schemas.ts';
@@ -27,7 +27,9 @@ import { expectedOf, load } from './oracle/sql.ts';
 import { throughShorthands } from '../support/through-shorthands.ts';
 
 const schemaCount = Number(process.env['QUORATE_TEST_SCHEMAS'] ?? 3);
-const queriesPerSchema = 14;
+/** A generator for each query of a schema. */
+const aimed = [searchQuery, searchQuery, countQuery, countQuery];
+const mixed = [...Array(14).fill(randomQuery), ...aimed];
 const seeds = Array.from({ length: schemaCount }, (_, n) => runSeed + n);
 /** Each shows Ada the records whose `access` is "ada". An index can decide the first, and the last needs a lookup. */
 const rules = [
@@ -48,11 +50,11 @@ afterAll(async () => {
 });
 
 /** Postgres goes first, because Quorate then runs in virtual time. Most queries without a match are left out. */
-async function randomCases(dice, models, records) {
+async function randomCases(dice, models, records, generators) {
   await load(postgres, models, records);
   const cases = [];
-  while (cases.length < queriesPerSchema) {
-    const query = randomQuery(dice, models);
+  while (cases.length < generators.length) {
+    const query = generators[cases.length](dice, models);
     const expected = await expectedOf(postgres, query, maxParents);
     if (expected.length > 0 && (expected.some(({ ids }) => ids.length > 1) || dice.chance(0.25)))
       cases.push({ query, expected, paging: pagingOf(query, expected) });
@@ -98,7 +100,7 @@ async function fill(world, dice, model, records) {
 async function addIndexes({ world, store }, sdl) {
   const compiled = compile(sdl);
   for (const model of compiled.models)
-    for (const index of keyspaceFor(model).indexes.filter(({ name }) => /Choice/.test(name)))
+    for (const index of keyspaceFor(model).indexes.filter(({ name }) => /Choice|:words/.test(name)))
       await store.createIndex(admin, model.name, index);
   await world.sleep(10_000);
   return createModelSchema(baseSchema, compiled);
@@ -123,11 +125,11 @@ async function check(problems, setting, run, { query, expected, paging }) {
   return observed;
 }
 
-async function compareWithPostgres(seed, defect?) {
+async function compareWithPostgres(seed, defect?, generators = mixed) {
   const dice = diceOf(seededRandom(seed));
   const models = randomSchema(dice);
   const records = models.map((model) => randomRecords(dice, model, 0.85));
-  const cases = await randomCases(dice, models, records);
+  const cases = await randomCases(dice, models, records, generators);
   const sdl = sdlOf(models, { hasIndexes: true });
   const problems = [];
   await withModels(sdlOf(models, { hasIndexes: false }), async (world) => {
@@ -156,13 +158,13 @@ async function compareWithPostgres(seed, defect?) {
 }
 
 /** Reads as Ada while Eve has no records, then some, and then others. */
-async function varyHiddenRecords(seed, defect?) {
+async function varyHiddenRecords(seed, defect?, generators = mixed) {
   const dice = diceOf(seededRandom(seed));
   const models = randomSchema(dice, rules);
   const ownedBy = (access, records) =>
     records.map(({ key, value }) => ({ key, value: { ...value, access } }));
   const visible = models.map((model) => ownedBy('ada', randomRecords(dice, model, 0.6)));
-  const cases = await randomCases(dice, models, visible);
+  const cases = await randomCases(dice, models, visible, generators);
   const sdl = sdlOf(models, { hasIndexes: true });
   const problems = [];
   await withModels(sdl, async (world) => {
@@ -221,6 +223,8 @@ test.each(seeds)("hidden records change no part of a USER's results: schema %i",
 
 test('control: an index that misses a record is caught', async () => {
   const { problems } = await compareWithPostgres(1, (store) => ({
+    // Without the replicas' counts, every count reads the index.
+    count: async () => undefined,
     async find(caller, args, options, scope) {
       const page = await store.find(caller, args, options, scope);
       // The first and last edges stay, because the next read continues from one of them.
@@ -246,4 +250,30 @@ test('control: a count that skips the rules is caught', async () => {
     Object.fromEntries(['find', 'findEach', 'range'].map((name) => [name, unchecked(store, name)])),
   );
   expect(problems).toContainEqual(expect.stringMatching(/^hidden records change count/));
+});
+
+/** Spoils the part of each count that the replicas have made, and none that was read. */
+const miscounting = (spoil) => (store) => ({
+  count(caller, args, options, scope) {
+    const add = (at, counted) => args.add(at, { ...counted, ...spoil(counted) });
+    return store.count(caller, { ...args, add }, options, scope);
+  },
+});
+
+const withoutWords = (store) => ({
+  async find(caller, args, options, scope) {
+    const page = await store.find(caller, args, options, scope);
+    return args.index.endsWith(':words') ? { ...page, edges: page.edges.slice(-1) } : page;
+  },
+});
+
+// These also show that the generated queries take each path.
+test.each([
+  ['word index', withoutWords, searchQuery, ['forward', 'backward', 'summary']],
+  ['count by replicas', miscounting(() => ({ count: 0 })), countQuery, ['count', 'countUpTo']],
+  ['group by replicas', miscounting(() => ({ groups: new Map() })), countQuery, ['summary']],
+])('control: a wrong %s is caught', async (_path, defect, generator, names) => {
+  const { problems } = await compareWithPostgres(1, defect, Array(4).fill(generator));
+  for (const name of names)
+    expect(problems).toContainEqual(expect.stringMatching(`^${name} differs with indexes`));
 });

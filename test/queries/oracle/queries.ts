@@ -6,6 +6,13 @@ const isOrdered = ({ type, isList }) => !isList && type !== 'Boolean' && type !=
 const isNumeric = ({ type, isList }) =>
   !isList && ['Int', 'Float', 'Decimal', 'BigInt'].includes(type);
 
+/** Returns some words of a text, in any order. The first and the last may be cut. */
+function randomSearch(dice, text) {
+  const characters = [...dice.some(1, 2, text.split(/[ -]/)).join(' ')].slice(0, 200);
+  const end = dice.chance(0.5) ? dice.int(1, characters.length) : undefined;
+  return characters.slice(dice.chance(0.15) ? 1 : 0, end).join('');
+}
+
 function randomOperand(dice, field, operator) {
   const value = () => {
     const one = dice.pick(field.domain);
@@ -14,6 +21,7 @@ function randomOperand(dice, field, operator) {
   if (operator === 'isNull') return dice.chance(0.5);
   if (operator === 'in' || operator === 'notIn') return dice.times(dice.int(0, 2), 4, value);
   if (operator === 'eq' || operator === 'ne') return dice.chance(0.1) ? null : value();
+  if (operator === 'matches') return randomSearch(dice, value());
   if (operator !== 'startsWith' && operator !== 'contains') return value();
   const characters = [...value()];
   if (dice.chance(0.3)) return characters.join('');
@@ -24,6 +32,7 @@ function randomCondition(dice, field, preferred) {
   const all = ['eq', 'ne', 'in', 'notIn', 'isNull'];
   if (isOrdered(field)) all.push(...bounds);
   if (isText(field)) all.push('startsWith', 'contains');
+  if (field.type === 'String') all.push('matches');
   const operators = field.isList
     ? [dice.pick(['has', 'has', 'has', 'isNull'])]
     : dice.some(1, preferred ? 1 : dice.int(1, 2), preferred ?? all);
@@ -54,7 +63,7 @@ function aimAtIndex(dice, model) {
 
 function randomFilter(dice, model, depth) {
   const inner = (of = model) => randomFilter(dice, of, depth - 1);
-  const kinds = ['field', 'field', 'field', 'index', 'index', 'part'];
+  const kinds = ['field', 'field', 'field', 'index', 'index', 'part', 'search'];
   if (depth > 0) kinds.push('and', 'or', 'or', 'not', 'both', 'relation', 'relation', 'relation');
   const kind = dice.pick(kinds);
   switch (kind) {
@@ -62,6 +71,8 @@ function randomFilter(dice, model, depth) {
       return randomCondition(dice, dice.pick([model.id, ...model.fields]));
     case 'index':
       return aimAtIndex(dice, model).where;
+    case 'search':
+      return randomCondition(dice, model.text, ['matches']);
     case 'part':
       return { part: randomPartFilter(dice, model.embedded) };
     case 'not':
@@ -85,6 +96,33 @@ function randomOrder(dice, model) {
     const element = { [field.name]: dice.pick(['ASC', 'DESC']) };
     return field.isInPart ? { part: element } : element;
   });
+}
+
+/** Returns a query of a whole model that a word index can serve. */
+export function searchQuery(dice, models) {
+  const query = rootQuery(dice, models);
+  const search = () => randomCondition(dice, query.model.text, ['matches']);
+  return { ...query, where: dice.chance(0.3) ? { or: [search(), search()] } : search() };
+}
+
+/** Returns a query whose count and groups the replicas can compute from an index. */
+export function countQuery(dice, models) {
+  const query = rootQuery(dice, models);
+  const { fields } = dice.pick(query.model.indexes);
+  const fixed = fields.slice(0, dice.int(0, fields.length - 1));
+  const grouped = fields[fixed.length];
+  // Replicas cannot group values that have several spellings.
+  const hasSpellings = grouped.ignoresCase || ['Decimal', 'BigInt'].includes(grouped.type);
+  if (hasSpellings && dice.chance(0.9)) return countQuery(dice, models);
+  const and = fixed.map(({ name, isList, domain }) => ({
+    [name]: { [isList ? 'has' : 'eq']: dice.pick(domain) },
+  }));
+  return { ...query, where: { and }, aggregates: [], groupBy: [grouped] };
+}
+
+function rootQuery(dice, models) {
+  const query = randomQuery(dice, models);
+  return query.relation ? rootQuery(dice, models) : query;
 }
 
 /**
@@ -120,6 +158,7 @@ export function randomQuery(dice, [team, task]) {
     groupBy: dice.some(1, 2, model.fields),
     groupOrder: dice.some(0, 2, ['count', 'key']).map((name) => [name, dice.pick(['ASC', 'DESC'])]),
     firstGroups: dice.int(1, 5),
+    upTo: dice.pick([1, 2, 5, 20, 100, 1_000]),
     offset: dice.int(0, 4),
     pageCount: dice.int(1, 4),
     isCompiled: dice.chance(0.5),

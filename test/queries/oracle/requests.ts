@@ -83,6 +83,7 @@ export async function observe(run, query, { at, size }) {
     skipBackward: await skip(-size),
     // A count alone may be read without values.
     count: await send(run, query, {}, 'totalCount'),
+    countUpTo: await send(run, query, {}, `totalCount(upTo: ${query.upTo})`),
     summary: await send(run, query, {}, summaryFields(query)),
   };
 }
@@ -113,12 +114,14 @@ export function differences(observed, query, expected, isLimited) {
     );
   const summaries = expected.map(({ summary }) => summary);
   const counts = summaries.map(({ totalCount }) => ({ totalCount }));
+  const capped = expected.map(({ countUpTo }) => ({ totalCount: countUpTo }));
   const checks = {
     forward: ({ steps }) => isWalkOf(expected[at].ids, size, steps, isLimited),
     backward: ({ steps }) => isWalkOf(expected[at].ids.toReversed(), size, steps, isLimited),
     skipForward: ({ pages }) => !pages || skips(pages, (ids) => ids),
     skipBackward: ({ pages }) => !pages || skips(pages, (ids) => ids.toReversed()),
     count: ({ connections = counts }) => isDeepStrictEqual(connections, counts),
+    countUpTo: ({ connections = capped }) => isDeepStrictEqual(connections, capped),
     summary: ({ connections = summaries }) => isDeepStrictEqual(connections, summaries),
   };
   return Object.keys(checks).filter((name) => {

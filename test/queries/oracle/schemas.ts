@@ -6,6 +6,11 @@ const strings = [
   '', ' ', 'a', 'A', 'ab', 'aB', 'a\0', 'a\0b', 'a/b', 'b', 'e', '\u00e9', '\u00c9', 'e\u0301', 'ß', 'SS', 'σ', 'aΣ', 'aς',
   '%', '_', '\\', '"', "'", 'null', '10', '\uff5e', '\u{1f600}', '\u{10ffff}', `${long}x`, `${long}Y`,
 ];
+// prettier-ignore
+const words = [
+  'fix', 'Fixes', 'build', 'Émile', 'e\u0301mile', 'EMIL', 'Łódź', 'lodz', 'Straße', 'ёж', 'Еж', 'мой', 'мои', "l'été", 'ete', '10',
+  '東京都', '京都', '都', 'ガス', 'カス', `${'a'.repeat(40)}x`, `${'a'.repeat(40)}y`,
+];
 const domains = {
   String: strings,
   ID: ['1', '10', '2', 'a', 'A', 'ab', '\u00e9'],
@@ -39,7 +44,24 @@ function randomField(dice, name) {
   const ignoresCase = type === 'String' && dice.chance(0.4);
   const defaults = domain.filter((value) => !String(value).startsWith(long));
   const fallback = !isList && dice.chance(0.25) ? dice.pick(defaults) : undefined;
-  return { name, type, domain, isList, ignoresCase, fallback, isRequired: dice.chance(0.3) };
+  const [ignoresAccents, isRequired] = [ignoresCase && dice.chance(0.5), dice.chance(0.3)];
+  return { name, type, domain, isList, ignoresCase, ignoresAccents, fallback, isRequired };
+}
+
+function searchableField(dice, ignoresAccents) {
+  const phrase = () =>
+    dice.times(0, 4, () => dice.pick(words)).join(dice.pick([' ', ' ', ', ', '-', '']));
+  const domain = ['Émile', 'emile', ...dice.times(10, 10, phrase)];
+  const fallback = dice.chance(0.25) ? dice.pick(domain) : undefined;
+  return {
+    name: 'text',
+    type: 'String',
+    domain,
+    fallback,
+    ignoresCase: ignoresAccents,
+    ignoresAccents,
+    isSearchable: true,
+  };
 }
 
 function randomIndex(dice, name, fields, first = dice.pick(fields)) {
@@ -53,13 +75,15 @@ function randomIndex(dice, name, fields, first = dice.pick(fields)) {
 function randomModel(dice, name, ids, references, rule) {
   const own = dice.times(3, 5, (at) => randomField(dice, `f${at}`));
   const access = { name: 'access', type: 'ID', domain: ['ada', 'eve'], isRequired: true };
-  const fields = [...own, ...references, ...(rule ? [access] : [])];
+  const text = searchableField(dice, name === 'Task');
+  const fields = [...own, text, ...references, ...(rule ? [access] : [])];
   const members = dice.times(2, 2, (at) => randomField(dice, `m${at}`));
   return {
     name,
     ids,
     rule,
     fields,
+    text,
     plural: `${name.toLowerCase()}s`,
     id: { name: 'id', type: 'ID', domain: ids, isRequired: true },
     embedded: { name: 'part', type: `${name}Part`, members },
@@ -100,12 +124,13 @@ export function randomSchema(dice, rules = [undefined]) {
   return [team, task];
 }
 
-function fieldSdl({ name, type, isList, isRequired, ignoresCase, fallback }) {
+function fieldSdl({ name, type, isList, isRequired, ignoresCase, ignoresAccents, fallback }) {
   const literal = type === 'Status' ? fallback : JSON.stringify(fallback);
   return [
     `${name}: ${isList ? `[${type}!]` : type}${isRequired ? '!' : ''}`,
     fallback === undefined ? '' : ` @default(value: ${literal})`,
     ignoresCase ? ' @caseInsensitive' : '',
+    ignoresAccents ? '(ignoreAccents: true)' : '',
   ].join('');
 }
 
@@ -119,6 +144,9 @@ export function sdlOf(models, { hasIndexes }) {
   const definitions = models.map((model) => {
     const { name, conflicts, partitioner, rule, embedded } = model;
     const indexes = [...model.relationIndexes, ...(hasIndexes ? model.indexes : [])];
+    const fields = model.fields.map(
+      (field) => fieldSdl(field) + (hasIndexes && field.isSearchable ? ' @searchable' : ''),
+    );
     return [
       `type ${name} @model(conflicts: ${conflicts}, partitioner: ${partitioner})`,
       ...indexes.map(
@@ -126,7 +154,7 @@ export function sdlOf(models, { hasIndexes }) {
           `@index(name: "${name}", fields: ${JSON.stringify(fields.map((one) => one.name))})`,
       ),
       ...(rule ? [`@allow(to: [READ], when: "${rule}")`] : []),
-      `{ id: ID! ${model.fields.map(fieldSdl).join(' ')} part: ${embedded.type}`,
+      `{ id: ID! ${fields.join(' ')} part: ${embedded.type}`,
       `${model.relations.map(relationSdl).join(' ')} }`,
       `type ${embedded.type} { ${embedded.members.map(fieldSdl).join(' ')} }`,
     ].join('\n');

@@ -14,9 +14,25 @@ const sqlTypes = {
 };
 const comparisons = { lt: '<', lte: '<=', gt: '>', gte: '>=' };
 
+const capitals = 'ABCDEFGHIJKLMNOPQRSTUVWXYZŁЕЖИМО';
 /** Folds the letters that the generators use. Postgres has `casefold` only since version 18. */
 const foldFunction = `create or replace function fold(text) returns text language sql immutable as $$
-  select normalize(translate(replace(normalize($1, nfd), 'ß', 'ss'), 'ABELNSUXYΣς', 'abelnsuxyσσ'), nfc) $$`;
+  select normalize(translate(replace(normalize($1, nfd), 'ß', 'ss'), '${capitals}Σς', '${capitals.toLowerCase()}σσ'), nfc) $$`;
+const bareFunction = `create or replace function bare(text) returns text language sql immutable as $$
+  select translate(fold($1), 'éłóźё\u0301', 'elozе') $$`;
+
+const [letters, unspaced] = ['a-z0-9σежиймо', '東京都ガカス'];
+/** Looks for each word of the search in the text itself, which it never splits. */
+const searchFunction = `create or replace function has_words(text, text) returns boolean language sql immutable as $$
+  select coalesce(bool_and(case
+    when word ~ '[${unspaced}]' then (
+      select bool_and(strpos(body, substr(word, n, 2)) > 0) from generate_series(1, greatest(1, length(word) - 1)) n)
+    else (body || ' ' || replace(body, '''', '')) ~
+      ('(?<![${letters}])' || word || case when is_last then '' else '(?![${letters}])' end)
+  end), true)
+  from bare(coalesce($1, '')) body, (
+    select found[1] word, place = count(*) over () is_last
+    from regexp_matches(bare($2), '[${letters}]+|[${unspaced}]+', 'g') with ordinality words (found, place)) words $$`;
 
 /** Postgres cannot store U+0000. U+0001 has the same place in the order, and no generated string has it. */
 const toText = (text) => text.replaceAll('\0', '\u0001');
@@ -34,7 +50,8 @@ function literal({ type }, value) {
   return `'${toText(String(value)).replaceAll("'", "''")}'::${name}`;
 }
 
-const folded = (sql, ignoresCase) => (ignoresCase ? `(fold(${sql}) collate "C")` : sql);
+const folded = (sql, { ignoresCase, ignoresAccents }) =>
+  ignoresCase ? `(${ignoresAccents ? 'bare' : 'fold'}(${sql}) collate "C")` : sql;
 
 const isNumeric = ({ type }) => sqlTypes[type] === 'numeric';
 
@@ -71,7 +88,9 @@ export async function load(client, models, records) {
       ...(rows.length > 0 ? [`insert into "${model.name}" values (${rows.join('), (')})`] : []),
     ];
   });
-  await client.query([foldFunction, 'set jit = off', ...statements].join(';\n'));
+  await client.query(
+    [foldFunction, bareFunction, searchFunction, 'set jit = off', ...statements].join(';\n'),
+  );
 }
 
 const join = (parts, operator) =>
@@ -79,7 +98,7 @@ const join = (parts, operator) =>
 
 /** `is true` reduces the three values of SQL's logic to two. */
 function conditionSql(column, field, { ignoreCase, ...operators }) {
-  const fold = (sql) => folded(sql, ignoreCase || field.ignoresCase);
+  const fold = (sql) => folded(sql, { ...field, ignoresCase: ignoreCase || field.ignoresCase });
   const operand = (value) => fold(literal(field, value));
   const isIn = (values) =>
     join(
@@ -100,6 +119,8 @@ function conditionSql(column, field, { ignoreCase, ...operators }) {
         return `not ${isIn([value].flat())}`;
       case 'has':
         return `exists (select from unnest(${column}) element where ${fold('element')} = ${operand(value)})`;
+      case 'matches':
+        return `has_words(${column}, ${literal(field, value)})`;
       case 'startsWith':
         return `starts_with(${fold(column)}, ${operand(value)}) is true`;
       case 'contains':
@@ -145,7 +166,7 @@ function orderSql({ model, orderBy, relation }) {
   const asked = orderBy.flatMap((element) => Object.entries(element.part ?? element));
   const order = asked.length > 0 ? asked : ofIndex;
   return [...order, ['id', order.at(-1)?.[1] ?? 'ASC']].map(([name, direction]) => {
-    const value = folded(`r."${name}"`, fieldNamed(model, name).ignoresCase);
+    const value = folded(`r."${name}"`, fieldNamed(model, name));
     return `${value} ${direction} nulls ${direction === 'ASC' ? 'first' : 'last'}`;
   });
 }
@@ -161,18 +182,18 @@ function aggregateSql({ operator, field }) {
   if (!field.ignoresCase && !isNumeric(field)) return spelled(`${operator}(${column})`, field);
   const spelling = spelled(column, field);
   const direction = operator === 'min' ? 'asc' : 'desc';
-  return `(array_agg(${spelling} order by ${folded(column, field.ignoresCase)} ${direction}, ${spelling} ${direction})
+  return `(array_agg(${spelling} order by ${folded(column, field)} ${direction}, ${spelling} ${direction})
     filter (where ${column} is not null))[1]`;
 }
 
 /** A record is in the group of each distinct element of a list. A group shows its lowest spelling. */
 function groupsSql({ model, groupBy }, where, totals, order) {
   const keys = groupBy.map((field, at) => {
-    const { name, isList, ignoresCase } = field;
+    const { name, isList } = field;
     const column = `r."${name}"`;
     const select = isList
-      ? `select distinct on (1) ${folded('element', ignoresCase)}, ${spelled('element', field)} from unnest(${column}) element order by 1, 2`
-      : `select ${folded(column, ignoresCase)}, ${spelled(column, field)}`;
+      ? `select distinct on (1) ${folded('element', field)}, ${spelled('element', field)} from unnest(${column}) element order by 1, 2`
+      : `select ${folded(column, field)}, ${spelled(column, field)}`;
     return {
       name: `k${at}`,
       source: `left join lateral (${select}) k${at} (value, spelling) on true`,
@@ -220,7 +241,15 @@ async function connectionOf(client, query, parentId) {
   };
   const groups = await groupsOf([], 'all');
   const top = await groupsOf(query.groupOrder, query.firstGroups);
-  return { ids: ids.flat(), summary: { totalCount, ...aggregateOf(values), groups, top } };
+  const [[countUpTo]] = await select(
+    client,
+    `select count(*)::integer from (select ${from} limit ${query.upTo}) found`,
+  );
+  return {
+    ids: ids.flat(),
+    countUpTo,
+    summary: { totalCount, ...aggregateOf(values), groups, top },
+  };
 }
 
 /** Returns the sorted IDs and the summary of each connection in the query's result. */
