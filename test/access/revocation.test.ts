@@ -85,6 +85,19 @@ describe.each([
     );
   });
 
+  test('the replicas do not count for a user after a removal', () =>
+    withTask(async ({ world, here, there }) => {
+      // The other gateway must have seen the index.
+      await world.sleep(10_000);
+      await there.call('find')(ada, query, {});
+      const request = { queries: [{ indexRanges: [query] }], add: () => undefined };
+      const isCounted = async () =>
+        (await there.call('count')(ada, request, {}))?.counted[0] ?? false;
+      for (let again = 0; again < 3; again++) expect(await isCounted()).toBe(true);
+      await here.leave('ada');
+      expect(await isCounted()).toBe(false);
+    }));
+
   describe.each([
     ['a range', {}],
     ['a key', { key: 't1' }],

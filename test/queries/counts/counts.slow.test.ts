@@ -2,6 +2,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { segmentLimits } from '../../../src/data/service/count/count-parts.ts';
 import { admin, clientOf, user } from '../../graphql/models/support.ts';
 import { withOverrides } from '../../simulation/controls/stores.ts';
+import { Moves } from '../../simulation/world/moves.ts';
 import { runSeed } from '../../support/seed.ts';
 import { long, withTasks, writeRandomly } from './workload.ts';
 
@@ -54,6 +55,15 @@ async function without(world, server, work) {
   return result;
 }
 
+/** Stores a record on every replica that does not own its key. */
+async function leaveRowsBehind({ world, put }) {
+  const { keyspace, cell } = (await put('Task', 'original', { owner: 'ada' })).entry;
+  const { ref, fallbacks } = world.place(keyspace, 'k2-left');
+  const deadlineMs = world.gateways[0].assembled.deps.clock.monotonicMs() + 5_000;
+  for (const { replica } of fallbacks)
+    await replica.swap(ref, { expected: 0n, next: cell }, { deadlineMs });
+}
+
 async function compareWithRows({ level = 'QUORUM', ...options }) {
   const differences = [];
   await withTasks({ seed: runSeed, ...options }, async (context) => {
@@ -62,6 +72,7 @@ async function compareWithRows({ level = 'QUORUM', ...options }) {
     const anyServer = () => world.servers[Math.floor(random.next() * world.servers.length)];
     const levels = level === 'QUORUM' ? undefined : [level];
     await writeRandomly(world, random, { writes: 80, levels });
+    await leaveRowsBehind(context);
     for (const [where, fields, as] of cases) {
       await without(world, anyServer(), () => writeRandomly(world, random, { writes: 8, levels }));
       const query = `{ tasks(where: { ${where} }, consistency: ${level}) { ${fields} } }`;
@@ -187,6 +198,47 @@ test.each([3, 5])(
       }
     });
   },
+);
+
+test('only a count without timeoutMs gets more time as it advances', () => {
+  const link = (inner, { world }) => onCounts((send) => world.sleep(400).then(send))(inner);
+  // These replicas pretend to have 100 full segments.
+  const full = onCounts(async (send, { from = '' }) => ({
+    ...(await send()),
+    tallies: [{ key: `${from}a`, digest: 'same', count: 1 }],
+    stoppedAt: from.length < 198 ? `${from}a` : undefined,
+  }));
+  return withTasks(
+    { requestMs: 2_000, link: (...args) => full(link(...args)) },
+    async ({ run }) => {
+      expect((await run('{ tasks(timeoutMs: 5000) { totalCount } }')).code).toBe('READ_TIMEOUT');
+      expect(totalOf(await run('{ tasks { totalCount } }'))).toBe(100);
+    },
+  );
+});
+
+test.each([{}, { partitioner: 'MODULO_HASH' }, { partitioner: 'RANGE', splitKeys: ['k2', 'k3'] }])(
+  'a count stays exact while its keys move to new replicas: %j',
+  (settings) =>
+    withTasks(
+      { replicas: 7, initialMembers: 3, settings },
+      async ({ world, store, put, there }) => {
+        useShortSegments();
+        await fill(store, 30, () => ({ owner: 'ada' }));
+        await new Moves(world).grow(7);
+        const { manager } = world.gateways[0].assembled.topology;
+        const stages = new Set();
+        for (let n = 0; manager.current.change; n = (n + 1) % 30) {
+          stages.add(manager.current.change.stage);
+          // A former owner keeps the row as it was.
+          await put('Task', `k${n}`, { owner: 'bob' });
+          expect(totalOf(await there.run(`{ tasks(where: { ${ada} }) { totalCount } }`))).toBe(29);
+          await put('Task', `k${n}`, { owner: 'ada' });
+          await world.sleep(50);
+        }
+        expect(stages).toContain('NEW');
+      },
+    ),
 );
 
 test('a cached count ends with a write or an expiry', () =>

@@ -25,10 +25,10 @@ import { rangeBounds } from '../read/range-page.ts';
 import type { Entry } from '../store.ts';
 import type { CountQuery, IndexRange } from './count-api.ts';
 
-/** A segment takes a replica some tens of milliseconds. Tests lower these. */
+/** A segment takes a replica up to about 100 ms. Tests lower these. */
 export const segmentLimits = {
   firstKeys: 1_000,
-  keys: 8_000,
+  keys: 5_000,
   bytes: 8_388_608,
   /** Each segment passes all entries of a range that is not in key order. Beyond this many, it tests the cells instead. */
   entries: 100_000,

@@ -34,11 +34,12 @@ interface OpenPart extends Part {
 /** The keys that the segments of one round may examine together, which bounds the memory of a count. */
 const keysPerRound = 100 * countLimits.shared.limit;
 const maxReadKeys = 500;
+const extraMsPerKey = 0.2;
 const noGroups: Segment['groups'] = new Map();
 
 /**
  * Counts the matches of each query, which must have a range. Without `timeoutMs`, each step has the default timeout,
- * and all together the longest.
+ * and all together the longest, which grows with the keys that are passed.
  */
 export async function count(
   deps: CountDeps,
@@ -61,8 +62,8 @@ class Count {
   readonly #call: Call;
   readonly #scope: RequestScope;
   readonly #args: RequestArguments<'count'>;
-  readonly #deadlineMs: number;
   readonly #totals = new Map<number, number>();
+  #deadlineMs: number;
   #receipts: Receipt[] = [];
   #session: Session;
 
@@ -161,6 +162,8 @@ class Count {
     const segment = await withPageErrors(options, reading);
     const { count: plain, groups, isPartial, stoppedAt } = segment;
     this.#receipts.push(segment.receipt);
+    if (stoppedAt !== undefined && this.#call.options.timeoutMs === undefined)
+      this.#deadlineMs += extraMsPerKey * limit;
     if (!isPartial || plain >= this.#wanted(part))
       this.#add(part, { count: plain, groups, entries: [] });
     part.step = stepAfter(step, segment, this.#wanted(part));

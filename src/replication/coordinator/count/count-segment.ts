@@ -42,7 +42,7 @@ export interface Segment extends Omit<RowCounts, 'tallies' | 'others'> {
 }
 
 /** Several times what a replica takes for a row. A call is hedged that much later than a page. */
-const patienceMsPerRow = 0.03;
+const patienceMsPerRow = 0.1;
 /** If more rows are disputed, a replica is probably far behind, and asking another is cheaper than reading them. */
 const farBehind = { rows: 200, share: 1 / 4 };
 const bucketsPerSegment = 64;

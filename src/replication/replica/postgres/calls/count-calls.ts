@@ -46,6 +46,7 @@ function createKind(shape: CountShape, isSmall: boolean): CountKind {
     incarnationColumn: 1,
     keyOf: ({ tenant, storageName }) => `${tenant}\0${storageName}`,
     epochOf: ({ epoch }) => epoch,
+    isLarge: () => !isSmall,
     sizeOf: ({ limit }) => 1 + limit / rowsPerCostUnit,
     ...(isSmall ? { mayRepeatKeys: true, maxBatchSize: 32 } : { alone: true, maxBatchSize: 1 }),
     values(calls) {
