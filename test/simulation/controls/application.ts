@@ -213,6 +213,18 @@ function ignoringChangeLogs(): Defects {
   };
 }
 
+function blankingCountDigests(): Defects {
+  return {
+    link: (link) =>
+      withOverrides(link, {
+        async countRows(request, options) {
+          const reply = await link.countRows(request, options);
+          return { ...reply, tallies: reply.tallies.map((tally) => ({ ...tally, digest: '' })) };
+        },
+      }),
+  };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -246,6 +258,11 @@ export const applicationControls: readonly Control[] = [
     name: 'a scan ignores the change log',
     ...{ scenario, violation: /omits the card/ },
     defects: ignoringChangeLogs,
+  },
+  {
+    name: 'a count trusts differing replicas',
+    ...{ scenario, violation: /counts \d+ cards instead of/ },
+    defects: blankingCountDigests,
   },
   {
     name: 'a lookup is older than the record that it reveals',

@@ -42,6 +42,7 @@ function countingHits(world: World): typeof metrics {
     ...metrics,
     readCacheLookups,
     writePaths,
+    scanChecks: { inc: ({ result }) => countPath(`scan ${result}`) },
     indexBuildAgreements,
     readCacheSizes: new Set(),
   };
