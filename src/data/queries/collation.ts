@@ -4,6 +4,7 @@ import { isDecimalType } from '../models/exact-scalars.ts';
 import type { Field } from '../models/model.ts';
 import { compareKeys } from '../../replication/placement/key-order.ts';
 import type { Collation, Scalar } from './query.ts';
+import { encodeAnyString } from '../../replication/indexing/encoding.ts';
 
 /** Returns how a field, or each of its elements, compares in its indexes. */
 export function collationOf(
@@ -27,7 +28,13 @@ export function compareValues(a: Scalar | null, b: Scalar | null, collation?: Co
   const [left, right] = [rankOf(a, collation), rankOf(b, collation)];
   if (left !== right) return Math.sign(left - right);
   if (typeof a !== 'string' || typeof b !== 'string') return Math.sign(Number(a) - Number(b));
-  return left === ranks.number ? compareDecimals(a, b) : compareKeys(a, b);
+  return left === ranks.number ? compareDecimals(a, b) : compareTexts(a, b);
+}
+
+/** Half of a surrogate pair has no bytes, so it sorts where an index puts it. */
+function compareTexts(a: string, b: string): number {
+  if (a.isWellFormed() && b.isWellFormed()) return compareKeys(a, b);
+  return compareKeys(encodeAnyString(a), encodeAnyString(b));
 }
 
 const ranks = { null: 0, boolean: 1, number: 2, text: 3 } as const;

@@ -83,7 +83,9 @@ function limitsOn(column: Column, conjuncts: readonly Filter[]): readonly (Bound
     (filter): filter is Bound | Prefix =>
       ['lt', 'lte', 'gt', 'gte', 'startsWith'].includes(filter.kind) &&
       isOn(column, filter as FieldFilter) &&
-      isEncodable((filter as Bound | Prefix).value),
+      isEncodable((filter as Bound | Prefix).value) &&
+      // In an index, such a prefix also selects a lone surrogate.
+      !(filter.kind === 'startsWith' && filter.value.endsWith('\ufffd')),
   );
 }
 

@@ -59,8 +59,12 @@ export function encodeValue(value: unknown): string | Skipped {
 export function encodeAnyScalar(value: unknown): string | Skipped {
   if (value instanceof ExactNumber) return encodeNumber(value.text, { clamps: true });
   if (typeof value !== 'string' || value.isWellFormed()) return encodeValue(value);
+  return encodeAnyString(value);
+}
+
+export function encodeAnyString(text: string): string {
   const escape = (char: string): string => `\ufffd\u0003${char.charCodeAt(0)}`;
-  return `${encodePrefix(value).replace(/\p{Surrogate}/gu, escape)}\u0002`;
+  return `${encodePrefix(text).replace(/\p{Surrogate}/gu, escape)}\u0002`;
 }
 
 /** Returns the text that starts the encoding of every string with this prefix. */

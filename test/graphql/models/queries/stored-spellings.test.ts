@@ -82,3 +82,21 @@ test('beside an older gateway, an index keeps its terms, and writes round its nu
     const duplicate = put('c', '{"seats":[2, 1.00000000000000000001]}');
     expect((await failure(duplicate)).code).toBe('UNIQUE_VIOLATION');
   }));
+
+test('an index and a filter agree on half of an emoji', () =>
+  withModels(
+    model('Plain', '', 'String') + model('Item', index, 'String'),
+    async ({ put, run }) => {
+      const texts = ['\ud83e', '😀', '\udc00', '\ufffd', '\ufffdz', '\uffff'];
+      for (const name of ['Plain', 'Item'])
+        for (const [at, n] of texts.entries()) await put(name, `k${at}`, { group: 'g', n });
+      for (const n of texts.flatMap((text) => [{ lt: text }, { gt: text }, { startsWith: text }])) {
+        const list =
+          '(where: { group: { eq: "g" }, n: $n }, orderBy: { n: ASC }, first: 3) { totalCount nodes { id } }';
+        const { data } = await run(`query ($n: StringFilter) { plains${list} items${list} }`, {
+          variables: { n },
+        });
+        expect([n, data.items]).toEqual([n, data.plains]);
+      }
+    },
+  ));

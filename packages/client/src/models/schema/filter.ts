@@ -153,7 +153,13 @@ interface SortKey {
 /** Orders two values of one field: null first, false before true, and strings by their bytes. */
 function compareValues(a: IndexValue, b: IndexValue): number {
   if (a === null || b === null) return Number(b === null) - Number(a === null);
-  return typeof a === 'string' && typeof b === 'string' ? compareKeys(a, b) : Number(a) - Number(b);
+  if (typeof a !== 'string' || typeof b !== 'string') return Number(a) - Number(b);
+  return compareKeys(sortable(a), sortable(b));
+}
+
+/** The gateway sorts a lone surrogate right after U+FFFD. */
+function sortable(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, (char) => `\ufffd\u0003${char.charCodeAt(0)}`);
 }
 
 function asValue(value: unknown): IndexValue {
