@@ -45,6 +45,7 @@ import {
   type Undecided,
 } from './task.ts';
 import { catchUp } from './catch-up.ts';
+import { allSearchTermsOf } from '../../data/queries/search-terms.ts';
 
 export interface ExecutionDeps {
   readonly models: ReadonlyMap<string, Model>;
@@ -58,11 +59,15 @@ export interface ExecutionDeps {
   readonly readableOf?: ((model: Model) => Promise<ReadableRecords | undefined>) | undefined;
   readonly maxPageSize: number;
   readonly reports: PlanReports;
-  readonly restarts: Restarts;
+  /** What the field's earlier attempts have shown. */
+  readonly retries: {
+    readonly restarts: Restarts;
+    /** If true, plans take all the ranges that they can use, even if these count toward the limit. */
+    readonly expandsFully: boolean;
+    allows(model: Model, index: string): boolean;
+  };
   /** Set if the field is a search, which is run in several ways. */
   readonly contender?: Contender | undefined;
-  /** If true, plans take all the ranges that they can use, even if these count toward the limit. */
-  readonly expandsFully: boolean;
 }
 
 interface Step {
@@ -109,8 +114,9 @@ export class Execution {
     model: Model,
     queries: readonly Planned['query'][],
     order: Planned['order'],
+    wordRank = this.#deps.contender?.rankFor(queries),
   ): Promise<readonly Planned[] | Stop> {
-    const { models, budget, memory, clock, indexesOf, readableOf, contender } = this.#deps;
+    const { models, budget, memory, clock, indexesOf, readableOf } = this.#deps;
     const indexes = await indexesOf(model);
     const implied = readableOf && (await readableOf(model));
     const finding = mapInSlices(clock, queries, (query) => ({
@@ -125,11 +131,11 @@ export class Execution {
     }
     // An empty range takes work too, so the queries share a part of what can be refunded.
     const share = Math.min(budget.refundable / 8, memory.maxBytes / scanBytes / 4) / queries.length;
-    const maxRanges = this.#deps.expandsFully
+    const maxRanges = this.#deps.retries.expandsFully
       ? maxScans
       : Math.min(maxScans, 1 + Math.floor(share));
     return mapUntilStop(clock, led, (query): Planned | Stop => {
-      const options = { indexes, order, maxRanges, wordRank: contender?.rankFor(queries) };
+      const options = { indexes, order, maxRanges, wordRank };
       const own = { query, plan: planQuery(model, query, options), isRepeated: led.length > 1 };
       const ruled = implied && planWithRules(model, own, implied, options);
       if (ruled) implied.countUse();
@@ -167,13 +173,14 @@ export class Execution {
    * records that have moved past the scans.
    */
   async run(model: Model, tasks: readonly Task[], isRelated = false): Promise<Stop | undefined> {
-    const { reports, restarts, indexesOf } = this.#deps;
+    const { reports, retries, indexesOf } = this.#deps;
     const [first] = tasks;
     if (!first) return undefined;
     const report = reports.of(model, first);
     const watched = tasks.filter(canMove);
     const hasCrossings = watched.some(({ plan }) => plan.hasCrossings);
-    const watch = watched.length > 0 ? new ScanWatch(restarts, { hasCrossings }) : undefined;
+    const watch =
+      watched.length > 0 ? new ScanWatch(retries.restarts, { hasCrossings }) : undefined;
     const stop = await this.#scan(model, tasks, { isRelated, report, watch });
     if (stop && !isExhausted(stop)) return stop;
     if (watch && (!stop || first.addLate)) {
@@ -390,7 +397,16 @@ export class Execution {
       const { target, own, theirs } = joinOf(this.#deps.models, model, related);
       const maxIds = own === idColumn ? leadingLimits.records : leadingLimits.ranges;
       const maxRecords = Math.min(leadingLimits.records, this.#deps.budget.left / 4);
-      const plans = await this.plan(target, [{ filter: related.filter, order: [] }], 'ignored');
+      const { filter } = related;
+      const usesWords = allSearchTermsOf(target, filter).every(({ index }) =>
+        this.#deps.retries.allows(target, index),
+      );
+      const plans = await this.plan(
+        target,
+        [{ filter, order: [] }],
+        'ignored',
+        usesWords ? 0 : undefined,
+      );
       if (isStop(plans)) return plans;
       const [planned] = plans;
       if (!planned) return query;

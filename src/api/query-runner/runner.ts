@@ -134,9 +134,8 @@ async function attempt<Result>(
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
       reports,
-      restarts: retries.restarts,
+      retries,
       contender,
-      expandsFully: retries.expandsFully,
     });
     try {
       const run = { deps, budget, memory, model, reads, execution, reports, stored, indexes };

@@ -70,7 +70,7 @@ export function leadingRelations(
     // IDs are compared exactly.
     if (own.isCaseInsensitive ?? theirs.isCaseInsensitive) continue;
     const isNarrow =
-      narrowingOf(target, related.filter) > 0 ||
+      narrowingOf(target, related.filter, 0) > 0 ||
       leadingRelations(models, target, related.filter).length > 0;
     if (isNarrow) examples.set(related, withIds(own, ['id']));
   }
@@ -83,6 +83,6 @@ export function leadingRelations(
   return [...examples.keys()];
 }
 
-function narrowingOf(model: Model, filter: Filter): number {
-  return planQuery(model, { filter, order: [] }, { order: 'ignored' }).narrowing;
+function narrowingOf(model: Model, filter: Filter, wordRank?: number): number {
+  return planQuery(model, { filter, order: [] }, { order: 'ignored', wordRank }).narrowing;
 }

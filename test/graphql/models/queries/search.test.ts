@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { partitionPrefix } from '../../../../src/data/models/partition.ts';
 import { planQuery } from '../../../../src/data/queries/plan.ts';
-import { and, eq, not, or } from '../../../queries/filters.ts';
+import { and, eq, not, or, related } from '../../../queries/filters.ts';
 import { admin, compile, user } from '../support.ts';
 import { callOf, idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
 
@@ -113,5 +113,25 @@ test('a search in one partition asks only its replicas', () =>
       schema: schemaOf('(partitionBy: "owner")'),
       settingsOf: () => ({ splitKeys: [...'123456789abcdef'] }),
       cluster: { replicas: 12 },
+    },
+  ));
+
+test('a search in a relation starts from the word index, and works without it', () =>
+  withRunner(
+    async (world) => {
+      await world.fill('Task', numbered(100, task));
+      await world.fill(
+        'Reply',
+        numbered(100, task).map(([taskId], n) => [`r${n}`, { taskId }]),
+      );
+      const query = { model: 'Reply', filter: related('task', search('rar')) };
+      expect(await measure(world, query)).toMatchObject({ result: ['r7'], examined: 2 });
+      await world.store.dropIndex(admin, { keyspace: 'Task', index: 'title:words' });
+      expect((await measure(world, query)).result).toEqual(['r7']);
+    },
+    {
+      schema: `${schema} type Reply @model @index(name: "byTask", fields: ["taskId"]) {
+        id: ID! taskId: ID! task: Task @belongsTo(field: "taskId")
+      }`,
     },
   ));
