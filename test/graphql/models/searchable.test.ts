@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { splitIntoBatches } from '../../../src/app/cli/transfer/import/batches.ts';
 import { keyspaceFor } from '../../../src/data/models/model-keyspace.ts';
 import { overflows, termsOf } from '../../../src/replication/indexing/terms.ts';
 import { admin, failure, withGateways } from './push/support.ts';
@@ -65,6 +66,15 @@ test.each([
     }
   }),
 );
+
+test.each([
+  ['title', 1],
+  ['body', 10],
+])('an import sends ten long values of %s in %i batches', async (field, count) => {
+  const rows = Array(10).fill({ key: 'a', versions: [JSON.stringify({ [field]: textOf(3_000) })] });
+  const batches = splitIntoBatches(rows, undefined, undefined, compile(issue()).models[0].shape);
+  expect(await Array.fromAsync(batches)).toHaveLength(count);
+});
 
 test('no request can scan the words, or take the name of their index', () =>
   withModels(issue(), async ({ run, store, services }) => {

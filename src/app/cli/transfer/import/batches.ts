@@ -1,3 +1,4 @@
+import type { RecordShape } from '../../../../data/models/model.ts';
 import type { Row } from '../row.ts';
 
 /** Rows that fit in one `putMany` request. */
@@ -16,6 +17,8 @@ const maxWrites = 500;
 const maxBytes = 500_000;
 /** An estimate for the context, the idempotency key and the member names of one write. */
 const itemBytes = 200;
+/** A searchable text takes an index entry for every few characters. Full batches of it would make other writes time out. */
+const searchableWeight = 32;
 
 /**
  * Groups rows into batches. A row for whose index `isLeftOut` returns true is counted, but not included. A row for which
@@ -25,6 +28,7 @@ export async function* splitIntoBatches<T extends Row>(
   rows: AsyncIterable<T>,
   isLeftOut: (index: number) => boolean = () => false,
   mustWait: (row: T) => boolean = () => false,
+  shape?: RecordShape,
 ): AsyncGenerator<Batch<T>, void, void> {
   let batch: T[] = [];
   let [writes, bytes, startRow, count] = [0, 0, 0, 0];
@@ -32,7 +36,8 @@ export async function* splitIntoBatches<T extends Row>(
   for await (const row of rows) {
     if (isLeftOut(count++)) continue;
     const size = row.versions.reduce(
-      (sum, json) => sum + Buffer.byteLength(json) + itemBytes,
+      (sum, json) =>
+        sum + Buffer.byteLength(json) + itemBytes + searchableWeight * searchableChars(shape, json),
       Buffer.byteLength(row.key),
     );
     const isFull = writes + row.versions.length > maxWrites || bytes + size > maxBytes;
@@ -47,4 +52,12 @@ export async function* splitIntoBatches<T extends Row>(
     bytes += size;
   }
   if (batch.length > 0) yield { rows: batch, startRow, endRow: count, waits };
+}
+
+function searchableChars(shape: RecordShape | undefined, json: string): number {
+  const fields = shape?.fields.filter(({ isSearchable }) => isSearchable) ?? [];
+  if (fields.length === 0) return 0;
+  const record = JSON.parse(json) as Readonly<Record<string, unknown>> | null;
+  const texts = fields.map(({ name }) => record?.[name]).filter((one) => typeof one === 'string');
+  return texts.reduce((sum, { length }) => sum + length, 0);
 }

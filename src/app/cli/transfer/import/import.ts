@@ -106,6 +106,7 @@ async function writeFile(
       rows,
       checked.duplicates.isSuperseded,
       (row) => parents?.mustWait(row) ?? false,
+      destination.shape,
     ),
     { ...destination, clearsExpiry, clock, random, notify: notices.notify },
     { isStopped: stop.isStopped, onProgress },
