@@ -5,7 +5,7 @@ import { compileSearch } from '../../packages/client/src/models/schema/search.ts
 import { foldAccents as foldInClient } from '../../packages/client/src/sync/fold-case.ts';
 import { matches } from '../../src/data/queries/matches.ts';
 import { foldAccents, foldCase } from '../../src/replication/indexing/fold-case.ts';
-import { wordsOf } from '../../src/replication/indexing/words.ts';
+import { wordsOf, wordsStartingWith } from '../../src/replication/indexing/words.ts';
 
 const finds = (value, text) =>
   matches(
@@ -69,4 +69,16 @@ test('any text folds once, finds itself, and is searched alike by the client', (
     }),
     { numRuns: 2_000 },
   );
+});
+
+test('the shortcut for one start finds the same words as splitting the whole text', () => {
+  const unit = fc.constantFrom(..."aabÉß'’  -\n\u00ad\u0301東京𠀀𐐀Ａ", 'abababab');
+  const property = fc.property(fc.string({ unit, maxLength: 30 }), fc.nat(12), (text, length) => {
+    const words = wordsOf(text);
+    for (const start of ['b', ...words.map((word) => word.slice(0, length))])
+      expect(new Set(wordsStartingWith(text, start))).toEqual(
+        new Set(words.filter((word) => word.startsWith(start))),
+      );
+  });
+  fc.assert(property, { numRuns: 500 });
 });

@@ -1,6 +1,11 @@
 import { memoize } from '../../base/runtime/memoize.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
-import { parseSearch, wordsOf, type Search } from '../../replication/indexing/words.ts';
+import {
+  parseSearch,
+  wordsOf,
+  wordsStartingWith,
+  type Search,
+} from '../../replication/indexing/words.ts';
 import { comparable, compareValues } from './collation.ts';
 import type { FieldFilter, Filter, Path, RelatedFilter, Scalar } from './query.ts';
 import { hasSubstring } from './substring.ts';
@@ -45,7 +50,7 @@ interface Evaluation {
   /** The characters left in this step. Without any, new conditions on long values stay undecided. */
   allowance: number;
   /** The words of each searched field. They take many times the memory of its text, so the row does not keep them. */
-  words?: Map<string, ReadonlySet<string>>;
+  words?: Map<string, ReadonlySet<string> | undefined>;
 }
 
 function evaluate(filter: Filter, evaluation: Evaluation): boolean | undefined {
@@ -108,17 +113,22 @@ function hasWords(own: ReadonlySet<string>, { words, prefix }: Search): boolean 
   return false;
 }
 
-function wordsAt(evaluation: Evaluation, path: Path): ReadonlySet<string> {
-  const [name, text] = [path.join('.'), valueAt(evaluation.row, path)];
-  const words =
-    evaluation.words?.get(name) ?? new Set(typeof text === 'string' ? wordsOf(text) : []);
-  (evaluation.words ??= new Map()).set(name, words);
-  return words;
+/** A field's first search needs no list of its words if it is only a prefix. Any others share one list. */
+function matchesSearch(evaluation: Evaluation, path: Path, search: Search): boolean {
+  const [name, stored] = [path.join('.'), valueAt(evaluation.row, path)];
+  const text = typeof stored === 'string' ? stored : '';
+  const known = (evaluation.words ??= new Map<string, ReadonlySet<string> | undefined>());
+  if (!known.has(name) && search.words.length === 0 && search.prefix) {
+    known.set(name, undefined);
+    return wordsStartingWith(text, search.prefix).length > 0;
+  }
+  const words = known.get(name) ?? new Set(wordsOf(text));
+  known.set(name, words);
+  return hasWords(words, search);
 }
 
 function matchesField(filter: FieldFilter, stored: unknown, evaluation: Evaluation): boolean {
-  if (filter.kind === 'matches')
-    return hasWords(wordsAt(evaluation, filter.path), searchOf(filter));
+  if (filter.kind === 'matches') return matchesSearch(evaluation, filter.path, searchOf(filter));
   const value = comparableAt(evaluation.row, filter, stored);
   if (value === null) return false;
   switch (filter.kind) {

@@ -19,6 +19,7 @@ import {
   strictTermsOf,
   termPartsOf,
   valuePrefix,
+  wordTermsOf,
 } from './terms.ts';
 
 /** The conditions of an index query. `equal`, `from` and `to` are JSON texts; `prefix` is a plain string. */
@@ -44,12 +45,21 @@ export interface Selection {
   readonly to: string;
   /** Set if the bounds had to be cut like terms, and so select too much. These apply to the uncut terms. */
   readonly exact?: Bounds;
+  /** Set for a word index: the start of every selected word. */
+  readonly wordStart?: string;
 }
 
 type Bounds = Pick<Selection, 'from' | 'to'>;
 
 /** Encodes the conditions by their fields' collations. Throws BAD_USER_INPUT if the conditions do not fit the index. */
 export function select(index: IndexDefinition, conditions: Conditions): Selection {
+  const selection = selectRange(index, conditions);
+  if (!index.wordFields) return selection;
+  const { equal: [word = '""'] = [], prefix } = conditions;
+  return { ...selection, wordStart: prefix ?? String(JSON.parse(word)) };
+}
+
+function selectRange(index: IndexDefinition, conditions: Conditions): Selection {
   const { equal = [], from, to, prefix } = conditions;
   checkShape(index, conditions);
   const fixed = equal.map((text, at) => encodeArgument(text, 'equal', index, at));
@@ -105,17 +115,18 @@ export function positionIn(
   const { index, exact = selection } = selection;
   let lowest: string | undefined;
   for (const value of values)
-    for (const term of candidateTerms(index, parseValue(value), exact))
+    for (const term of candidateTerms(selection, parseValue(value), exact))
       if (contains(exact, term) && compareKeys(term, lowest ?? term) <= 0) lowest = term;
   return lowest === undefined ? undefined : positionOf(cutTerm(index, lowest), key);
 }
 
 /** Returns uncut terms of a value of any size. They include the lowest one from `from` on. */
 function candidateTerms(
-  index: IndexDefinition,
+  { index, wordStart }: Selection,
   value: unknown,
   { from }: Bounds,
 ): readonly string[] {
+  if (wordStart) return wordTermsOf(index, value, wordStart);
   const strict = strictTermsOf(index, value);
   if (!strict.some((term) => isOverflowTerm(index, term))) return strict;
   const { head, elements, tail, skipped } = termPartsOf(index, value);

@@ -22,7 +22,7 @@ import {
   type SkipReason,
 } from './encoding.ts';
 import { foldAccents, foldCase } from './fold-case.ts';
-import { indexedPartOf, wordsOf } from './words.ts';
+import { indexedPartOf, wordsOf, wordsStartingWith } from './words.ts';
 
 /** Starts the terms that hold an index's values. */
 export function valuePrefix({ id }: IndexDefinition): string {
@@ -96,6 +96,17 @@ export const strictTermsOf: TermsOf = (index, value) =>
   combineFields(index, value, undefined).map((term) =>
     typeof term === 'string' ? term : skippedTerm(index, term.reason),
   );
+
+/** Returns those `termsOf` a word index whose words have this start. */
+export function wordTermsOf(
+  index: IndexDefinition,
+  value: unknown,
+  start: string,
+): readonly string[] {
+  const [text] = pathsOf(index).map((path) => valueAt(value, path));
+  const words = typeof text === 'string' ? wordsStartingWith(text, start) : [];
+  return words.map((word) => valuePrefix(index) + (encodeValue(indexedPartOf(word)) as string));
+}
 
 function expandedTerms(
   index: IndexDefinition,

@@ -18,8 +18,32 @@ export interface Search {
  * character and each pair of neighbors. "O'Brien" gives "o", "brien" and "obrien".
  */
 export function wordsOf(text: string): readonly string[] {
+  return split(fold(text));
+}
+
+/** Returns the `wordsOf` a text that have this start. It is faster, because it splits only the parts that can have one. */
+export function wordsStartingWith(text: string, start: string): readonly string[] {
+  const folded = fold(text);
+  // Any first characters will do, and a long search string could take quadratic time.
+  const parts = [start.slice(0, 8), "'"].flatMap((sought) => partsWith(folded, sought));
+  return split([...new Set(parts)].join(' ')).filter((word) => word.startsWith(start));
+}
+
+/** Returns the parts between spaces that contain `sought`. */
+function partsWith(text: string, sought: string): readonly string[] {
+  const parts: string[] = [];
+  for (let at = text.indexOf(sought); at >= 0 && at < text.length;) {
+    const space = text.indexOf(' ', at);
+    const end = space < 0 ? text.length : space;
+    parts.push(text.slice(text.lastIndexOf(' ', at) + 1, end));
+    at = text.indexOf(sought, end + 1);
+  }
+  return parts;
+}
+
+function split(folded: string): readonly string[] {
   const words = new Set<string>();
-  for (const run of new Set(runsOf(text))) {
+  for (const run of new Set(runsOf(folded))) {
     if (isPaired(run)) for (const word of [...Array.from(run), ...pairsOf(run)]) words.add(word);
     else if (!run.includes("'")) words.add(run);
     else for (const word of [...run.split("'"), run.replaceAll("'", '')]) words.add(word);
@@ -29,7 +53,7 @@ export function wordsOf(text: string): readonly string[] {
 }
 
 export function parseSearch(text: string): Search {
-  const runs = runsOf(text)
+  const runs = runsOf(fold(text))
     .flatMap((run) => run.split("'"))
     .filter((run) => run !== '');
   const prefix = isPaired(runs.at(-1) ?? '') ? undefined : runs.pop();
@@ -75,11 +99,14 @@ function loadKinds(): Uint8Array {
   return table.fill(kinds.paired, 0x20000);
 }
 
-/** Folds a text, and returns its runs of characters of one kind, without the separators. */
-function runsOf(text: string): readonly string[] {
-  const kindOf = (loadedKinds ??= loadKinds());
+function fold(text: string): string {
   const plain = text.replace(ignored, '').replace(otherWidths, (char) => char.normalize('NFKD'));
-  const folded = foldAccents(plain).replace(apostrophes, "'");
+  return foldAccents(plain).replace(apostrophes, "'");
+}
+
+/** Returns the runs of characters of one kind, without the separators. */
+function runsOf(folded: string): readonly string[] {
+  const kindOf = (loadedKinds ??= loadKinds());
   const runs: string[] = [];
   let open: number = kinds.separator;
   for (let start = 0, at = 0; at <= folded.length;) {

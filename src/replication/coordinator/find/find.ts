@@ -1,6 +1,6 @@
 import type { Cell } from '../../causality/cell.ts';
 import type { StoreError } from '../../../base/errors.ts';
-import { contains } from '../../indexing/selection.ts';
+import { contains, type Selection } from '../../indexing/selection.ts';
 import { keyAt } from '../../indexing/terms.ts';
 import { charsOf } from '../../replica/guard/traffic.ts';
 import { type ScanPage, type Replica, SharedPages } from '../../replica/replica.ts';
@@ -19,8 +19,8 @@ import { retryOnStaleTopology } from '../topology-retry.ts';
 import { traced } from '../traced.ts';
 import { CandidateReader } from './candidates.ts';
 import { overflowError, withOverflow, type OverflowQuery } from './overflow.ts';
-import { mapWithPauses } from '../../../base/runtime/pauses.ts';
-import { takeSlice } from '../../../base/runtime/time-slices.ts';
+import { mapWithPauses, withPauses } from '../../../base/runtime/pauses.ts';
+import { inSlice, takeSlice } from '../../../base/runtime/time-slices.ts';
 import type { SharedCalls } from './shared-calls.ts';
 import type { FirstPage, PageQuery } from './first-pages.ts';
 import { observeStamp, unresolvedWriteIds } from '../read/read.ts';
@@ -28,7 +28,8 @@ import { hasPreparedWrite } from '../range/resolve-intents.ts';
 import { Listers, type Listing } from './listing.ts';
 import { detached } from '../../../base/runtime/detached.ts';
 
-const parsedCharsPerMs = 200_000;
+/** The speeds of parsing a value, and of splitting a text into words, which can take a second for one page. */
+const [parsedCharsPerMs, splitCharsPerMs] = [200_000, 5_000];
 
 export interface FindOptions extends PageQuery, OverflowQuery {
   /** Only keys with this prefix can match. The replicas list others too, which are passed without being read. */
@@ -89,7 +90,7 @@ async function asResult(
   deps: Deps,
   { convergence }: PlacedRange,
   { page, receipt, replicas }: FirstPage,
-  { limit, keyPrefix, positionOf }: FindOptions,
+  { limit, keyPrefix, selection, positionOf }: FindOptions,
 ): Promise<FoundPage | undefined> {
   const found = page.cells.map(({ key: position, stored: { cell } }) => ({
     position,
@@ -104,7 +105,7 @@ async function asResult(
   const rows = rowsThatFit(found, { limit, bytes: deps.pageBytes });
   const others = found.slice(rows.length);
   if (others.length === 0 && !page.exhausted) return undefined;
-  const checks = mapInTurn(deps, found, isMatch);
+  const checks = mapInTurn(deps, selection, found, isMatch);
   if ((checks instanceof Promise ? await checks : checks).includes(false)) return undefined;
   if (convergence.isLww) for (const { cell } of found) observeStamp(deps, cell);
   deps.metrics.quorums.inc({ kind: 'find', verdict: 'met' });
@@ -124,11 +125,20 @@ function merge(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<F
 /** Maps rows with a function that parses their values. Returns a promise if it has to wait for its turn or a merge. */
 function mapInTurn<Row extends { readonly cell: Cell }, Result>(
   { clock }: Deps,
+  { index }: Selection,
   rows: readonly Row[],
   evaluate: (row: Row) => Result,
 ): Result[] | Promise<Result[]> {
   const run = () => mapWithPauses(clock, rows, evaluate);
-  const estimatedMs = rows.reduce((sum, { cell }) => sum + charsOf(cell), 0) / parsedCharsPerMs;
+  const chars = rows.reduce((sum, { cell }) => sum + charsOf(cell), 0);
+  const runInSlices = async (): Promise<Result[]> => {
+    const results: Result[] = [];
+    for (const row of rows)
+      results.push(await inSlice(clock, () => withPauses(clock, () => evaluate(row))));
+    return results;
+  };
+  if (index.wordFields && chars > 4 * splitCharsPerMs) return runInSlices();
+  const estimatedMs = chars / parsedCharsPerMs;
   return (estimatedMs > 1 ? takeSlice(clock, estimatedMs) : undefined)?.then(run) ?? run();
 }
 
@@ -259,7 +269,9 @@ class IndexMerge {
 
   #evaluateEach(cells: Iterable<readonly [key: string, cell: Cell]>): unknown {
     const rows = Array.from(cells, ([key, cell]) => ({ key, cell }));
-    return mapInTurn(this.#deps, rows, ({ key, cell }) => this.#evaluate(key, cell));
+    return mapInTurn(this.#deps, this.#options.selection, rows, ({ key, cell }) =>
+      this.#evaluate(key, cell),
+    );
   }
 
   #pass(position: string): void {
