@@ -1,5 +1,6 @@
 import { OperationTypeNode, type FieldNode, type GraphQLResolveInfo } from 'graphql';
 import { badInput, StoreError } from '../../../base/errors.ts';
+import { memoize } from '../../../base/runtime/memoize.ts';
 import { tenantNameOf } from '../../../security/tenancy/principal.ts';
 import { measureItem } from '../documents/document-metrics.ts';
 import { assumedPageLength, type Sizing } from '../documents/field-sizes.ts';
@@ -19,6 +20,9 @@ export interface PagedField {
   charged: number;
 }
 
+/** What the events of one subscription share: the most that one was charged, and whether one has left a debt. */
+const eventsOf = memoize((_: RequestContext['progress']) => ({ paid: 0, mayOwe: false }));
+
 /** The cost that stored data adds to one operation, or to one event of a subscription, beyond that of its document. */
 export class RunningCost {
   readonly #context: RequestContext;
@@ -27,6 +31,7 @@ export class RunningCost {
   readonly #waiting: { readonly records: number; readonly start: () => void }[] = [];
   #ofLists = 0;
   #ofPages = 0;
+  #chargedForEvent = 0;
   #recordsInFlight = 0;
   #refusal: StoreError | undefined;
 
@@ -70,6 +75,7 @@ export class RunningCost {
     else await new Promise<void>((start) => this.#waiting.push({ records, start }));
     try {
       if (this.#refusal) throw this.#refusal;
+      this.#checkDebt();
       return await read();
     } finally {
       this.#recordsInFlight -= records;
@@ -87,16 +93,34 @@ export class RunningCost {
     const cost = count * field.itemCost;
     field.charged += cost;
     this.#ofPages += cost;
-    // A subscriber does not choose the rate of its events.
-    if (cost > 0 && operation !== OperationTypeNode.SUBSCRIPTION) {
-      admission.chargeScan(principal, cost);
-      const tenant = metrics.tenantLabels.labelFor(tenantNameOf(principal.tenant));
-      metrics.tenantCost.inc({ tenant }, cost);
-    }
     this.#refusal ??= cost > 0 ? this.#checkLimits() : undefined;
+    const due = operation === OperationTypeNode.SUBSCRIPTION ? this.#dueForEvent() : cost;
+    if (due > 0) {
+      admission.chargeScan(principal, due);
+      const tenant = metrics.tenantLabels.labelFor(tenantNameOf(principal.tenant));
+      metrics.tenantCost.inc({ tenant }, due);
+    }
     if (!this.#refusal) return;
     if (operation === OperationTypeNode.QUERY) progress.refusal = this.#refusal;
     throw this.#refusal;
+  }
+
+  /** A subscriber does not choose the rate of its events, so it pays once for the largest, and for each refused one. */
+  #dueForEvent(): number {
+    const events = eventsOf(this.#context.progress);
+    const due = Math.max(0, this.#ofPages - (this.#refusal ? this.#chargedForEvent : events.paid));
+    this.#chargedForEvent += due;
+    if (this.#refusal) events.mayOwe = true;
+    else events.paid += due;
+    return due;
+  }
+
+  /** Throws LIMIT_EXCEEDED until a refused event is paid off. Events are not admitted, so nothing else would slow them. */
+  #checkDebt(): void {
+    const { admission, principal, progress } = this.#context;
+    const events = eventsOf(progress);
+    if (events.mayOwe) admission.chargeCall(principal, 1);
+    events.mayOwe = false;
   }
 
   #fits(records: number): boolean {

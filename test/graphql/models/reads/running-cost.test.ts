@@ -52,7 +52,7 @@ function withTickets({ labels, compiled = true, quota = {} }, body) {
       return { ...JSON.parse(stringifyResult(result)), cost: Math.round(totals.cost - before) };
     };
     const follow = async (query) => engine.subscribe(await prepare(query));
-    await body({ ...world, ask, follow, label });
+    await body({ ...world, ask, follow, label, totals: admission.of('t').totals });
   });
 }
 
@@ -144,4 +144,30 @@ test('the whole records that the client selects cost nothing more', () =>
       const { cost, errors } = await ask(print(selections.extend(parse(query))));
       expect([query, cost, errors]).toEqual([query, (await ask(query)).cost, undefined]);
     }
+  }));
+
+test('a subscription pays for its largest event, and reads nothing until it has paid for a refused one', () =>
+  withTickets({ labels: 3, quota: { costPerSecond: 10 } }, async (tickets) => {
+    const { follow, label, put, reads, world, totals } = tickets;
+    await label('many', 150, 1);
+    const events = await follow(
+      'subscription { ticketsChanged { ... on TicketChanged { ticket { labels(first: 200) { nodes { id } } } } } }',
+    );
+    await events.next();
+    const change = async (id) => {
+      const before = totals.cost;
+      await put('Ticket', id, {});
+      let value;
+      do ({ value } = await events.next());
+      while (!value.errors && !value.data.ticketsChanged.ticket);
+      const hasRead = reads.splice(0).some(({ index }) => index);
+      return [Math.round(totals.cost - before), hasRead, value.errors?.[0].extensions.code];
+    };
+    expect(await change('t1')).toEqual([2, true, undefined]);
+    expect(await change('t2')).toEqual([0, true, undefined]);
+    expect(await change('t0')).toEqual([152, true, 'BAD_USER_INPUT']);
+    expect(await change('t0')).toEqual([0, false, 'LIMIT_EXCEEDED']);
+    await world.sleep(20_000);
+    expect(await change('t1')).toEqual([1, true, undefined]);
+    await events.return();
   }));
