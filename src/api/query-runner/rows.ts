@@ -4,6 +4,7 @@ import type { Row } from '../../data/queries/matches.ts';
 import { detached } from '../../base/runtime/detached.ts';
 import { currentVersion } from '../../data/service/entry.ts';
 import type { Entry } from '../../data/service/store.ts';
+import { elementsOf } from '../../replication/indexing/terms.ts';
 import { decodeValues, Misfit } from './decode-values.ts';
 import { toValues } from './record.ts';
 
@@ -31,6 +32,6 @@ function salvage(shape: RecordShape, field: Field, text: string): unknown {
   }
   const stored = (JSON.parse(text) as Row['values'] | null)?.[field.name];
   const isScalar = (value: unknown): boolean => /^(string|number|boolean)$/.test(typeof value);
-  if (field.type.kind === 'list') return Array.isArray(stored) ? stored.filter(isScalar) : null;
+  if (field.type.kind === 'list') return elementsOf(stored)?.filter(isScalar) ?? null;
   return isScalar(stored) ? stored : null;
 }

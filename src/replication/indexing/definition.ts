@@ -36,7 +36,7 @@ export interface IndexDefinition extends FieldOptions {
   readonly decodings?: readonly Decoding[] | undefined;
 }
 
-/** Both round a number to a double, and read a misplaced object or list as null. `time` also respells a time in UTC. */
+/** Both round a number to a double, and list a misplaced object or list too. `time` also respells a time in UTC. */
 export type Decoding = 'scalar' | 'time';
 
 export type IndexInput = Omit<IndexDefinition, 'id' | 'decodings'>;

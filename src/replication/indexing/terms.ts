@@ -258,10 +258,17 @@ function encodeField(
       : [];
   if (!inElement || value === null || value === undefined)
     return [encode(indexedForm(path, value))];
-  if (!Array.isArray(value)) return [path.decoding ? encodedNull : { reason: 'NOT_A_LIST' }];
-  if (value.length > maxElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
-  if (value.length === 0) return [encode(null)];
-  return value.map((element) => encode(indexedForm(path, memberAt(element, inElement))));
+  const list = path.decoding ? (elementsOf(value) ?? []) : value;
+  if (!Array.isArray(list)) return [{ reason: 'NOT_A_LIST' }];
+  if (list.length > maxElements) return [{ reason: 'TOO_MANY_ELEMENTS' }];
+  if (list.length === 0) return [encode(null)];
+  return list.map((element) => encode(indexedForm(path, memberAt(element, inElement))));
+}
+
+/** Reads a value in a model's list field. An object counts as its names, because a rule's `in` finds those. */
+export function elementsOf(value: unknown): readonly unknown[] | undefined {
+  if (typeof value !== 'object' || value === null || value instanceof ExactNumber) return undefined;
+  return Array.isArray(value) ? (value as unknown[]) : Object.keys(value);
 }
 
 const storedTime = /^.{10}T.{8}\.\d{3}Z$/;

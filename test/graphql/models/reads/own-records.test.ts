@@ -118,18 +118,26 @@ test('a subscription learns from the indexes which records its user can see', ()
     },
   ));
 
+function limitedTo(scannedRecords, { services, schema }) {
+  const { clock } = services;
+  const queryLimits = { ...services.admission.queryLimits, scannedRecords };
+  const admission = new Admission({ clock, quotaOf: () => ({}), queryLimits });
+  return clientOf(schema, { ...services, admission, random: { next: () => 0 } }).run;
+}
+
 test('a user with too many records to sort gets them from a scan in order', () =>
-  withModels(sdl({ fields: '"owner", "rank"' }), async ({ put, services, schema, reads }) => {
-    await fill(put);
-    const { clock, admission } = services;
-    const queryLimits = { ...admission.queryLimits, scannedRecords: 10 };
-    const limited = new Admission({ clock, quotaOf: () => ({}), queryLimits });
-    const { run } = clientOf(schema, { ...services, admission: limited });
+  withModels(sdl({ fields: '"owner", "rank"' }), async (world) => {
+    await fill(world.put);
+    const query = '{ notes(where: { folderId: { ne: "x" } }) { nodes { id } } }';
+    expect(idsOf((await limitedTo(10, world)(query, { as })).data.notes)).toBe('n0 n3 n5');
+    expect(sourcesOf(world.reads)).toEqual(['byOwner', 'range']);
+  }));
+
+test('the scan limit neither shortens plain lists nor makes them fail', () =>
+  withModels(sdl(), async (world) => {
+    await fill(world.put);
     const lists = ['a', 'b', 'c', 'd', 'e'].map((alias) => `${alias}: notes { nodes { id } }`);
-    expect(idsOf((await run(`{ ${lists[0]} }`, { as })).data.a)).toBe('n0 n3 n5');
-    expect(sourcesOf(reads)).toEqual(['byOwner', 'range']);
-    // The scan limit does not make a plain list fail.
-    const { data } = await run(`{ ${lists.join(' ')} }`, { as });
+    const { data } = await limitedTo(2, world)(`{ ${lists.join(' ')} }`, { as });
     expect(Object.values(data).map(idsOf)).toEqual(Array(5).fill('n0 n3 n5'));
   }));
 
@@ -151,3 +159,30 @@ test('the owner can be a renamed field, with a default that older records lack',
     expect(idsOf((await run('{ notes { nodes { id } } }', { as })).data.notes)).toBe('ada old');
     expect(sourcesOf(reads)).toEqual(['byOwner']);
   }));
+
+test('a visible record with an object in place of a list keeps its place', () =>
+  withModels(
+    sdl({ when: 'auth.sub in value.members' }),
+    async ({ world, compiled, put, run }) => {
+      const { directory, indexBuilder } = world.gateways[0].assembled;
+      const model = compiled.models.find(({ name }) => name === 'Note').shape;
+      for (const name of ['ada', 'bob'])
+        await put('Note', name, { owner: name, members: { [name]: true } });
+      await directory.changeForPush('t', 'Note', (record) => ({
+        ...record,
+        version: record.version + 1,
+        settings: { ...record.settings, model, modelIndexes: ['byMember'] },
+      }));
+      await indexBuilder.sweep();
+      await world.sleep(5_000);
+      for (const args of [
+        'prefix: "a"',
+        'first: 5',
+        'where: { id: { eq: "ada" }, members: { has: "ada" } }',
+      ]) {
+        const { data, code } = await run(`{ notes(${args}) { totalCount nodes { id } } }`, { as });
+        expect([data.notes, code]).toEqual([{ totalCount: 1, nodes: [null] }, 'INVALID_RECORD']);
+      }
+    },
+    { validatesWrites: false },
+  ));

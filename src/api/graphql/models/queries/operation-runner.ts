@@ -10,6 +10,7 @@ export function queryRunnerFor(
     'store' | 'principal' | 'clock' | 'random' | 'admission' | 'metrics'
   >,
   models: ReadonlyMap<string, Model>,
+  minScannedRecords = 0,
 ): QueryRunner {
   const { store, principal: caller, clock, random, admission, metrics } = context;
   const { timeouts, queryLimits } = admission;
@@ -21,7 +22,7 @@ export function queryRunnerFor(
     metrics,
     timeouts,
     models,
-    maxScannedRecords: queryLimits.scannedRecords,
+    maxScannedRecords: Math.max(minScannedRecords, queryLimits.scannedRecords),
     pageBytes: queryLimits.pageBytes,
     openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
     charge(cost) {
@@ -46,6 +47,8 @@ export function runnerOf(
   return runner;
 }
 
+/** The operation's cost bounds its plain pages, so a low `scannedRecords` must not shorten them. */
+const minPlainRecords = 100_000;
 const plainRunners = new WeakMap<object, QueryRunner>();
 
 /** Returns an operation's runner for lists without a filter, which do not count toward the limit of its other queries. */
@@ -53,7 +56,8 @@ export function plainRunnerOf(
   context: RequestContext,
   models: ReadonlyMap<string, Model>,
 ): QueryRunner {
-  const runner = plainRunners.get(context.outgoing) ?? queryRunnerFor(context, models);
+  const runner =
+    plainRunners.get(context.outgoing) ?? queryRunnerFor(context, models, minPlainRecords);
   plainRunners.set(context.outgoing, runner);
   return runner;
 }
