@@ -70,6 +70,11 @@ export class ScanBudget {
     this.#refundRows(this.#passed);
   }
 
+  /** Takes back the rows of a plan that has used up their limit, even if shorter attempts were refunded before it. */
+  refundExcessRows(): void {
+    this.#refundRows(this.#passed, 2);
+  }
+
   /** Refunds as much as it takes to leave this many records. */
   makeRoom(records: number): void {
     const { used, rows, maxRows } = this.#totals;
@@ -77,18 +82,21 @@ export class ScanBudget {
     this.#refundRows(Math.max(0, rows + hiddenRowsFactor * records - maxRows));
   }
 
-  /** At most doubles the limit on rows, which therefore stays random. */
-  #refundRows(rows: number): void {
-    const granted = Math.min(rows, this.#totals.maxRows - this.#totals.refundedRows);
+  /** All refunds together stay within `factor` times the limit on rows, which therefore stays random. */
+  #refundRows(rows: number, factor = 1): void {
+    const { maxRows, refundedRows } = this.#totals;
+    const granted = Math.min(rows, Math.max(0, factor * maxRows - refundedRows));
     this.#passed -= granted;
     this.#totals.rows -= granted;
     this.#totals.refundedRows += granted;
   }
 
+  get isOutOfRows(): boolean {
+    return this.#totals.rows >= this.#totals.maxRows;
+  }
+
   get left(): number {
-    return this.#totals.rows >= this.#totals.maxRows
-      ? 0
-      : this.#options.maxScannedRecords - this.#totals.used;
+    return this.isOutOfRows ? 0 : this.#options.maxScannedRecords - this.#totals.used;
   }
 
   /** `weight` is the part of a record that each one counts as. Quotas count it in full. */

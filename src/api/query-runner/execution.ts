@@ -30,9 +30,16 @@ import {
   mapUntilStop,
   outOfMemory,
   outOfRecords,
+  type Exhausted,
   type Stop,
 } from './stops.ts';
-import { avoidableIndex, type PlanReport, type PlanReports } from './plan-reports.ts';
+import type { OwnerDetour } from './owner-detour.ts';
+import {
+  avoidableIndex,
+  ownerlessIndexes,
+  type PlanReport,
+  type PlanReports,
+} from './plan-reports.ts';
 import { ScanWatch, type Restarts } from '../../data/service/read/watch/scan-watch.ts';
 import {
   canMove,
@@ -62,6 +69,7 @@ export interface ExecutionDeps {
   /** What the field's earlier attempts have shown. */
   readonly retries: {
     readonly restarts: Restarts;
+    readonly detour: OwnerDetour;
     /** If true, plans take all the ranges that they can use, even if these count toward the limit. */
     readonly expandsFully: boolean;
     allows(model: Model, index: string): boolean;
@@ -173,7 +181,7 @@ export class Execution {
    * records that have moved past the scans.
    */
   async run(model: Model, tasks: readonly Task[], isRelated = false): Promise<Stop | undefined> {
-    const { reports, retries, indexesOf } = this.#deps;
+    const { reports, retries } = this.#deps;
     const [first] = tasks;
     if (!first) return undefined;
     const report = reports.of(model, first);
@@ -183,6 +191,8 @@ export class Execution {
       watched.length > 0 ? new ScanWatch(retries.restarts, { hasCrossings }) : undefined;
     const stop = await this.#scan(model, tasks, { isRelated, report, watch });
     if (stop && !isExhausted(stop)) return stop;
+    if (stop && retries.detour.state === 'trying') return { ...stop, leavesHoles: true };
+    const detour = stop && (await this.#detourFor(model, tasks));
     if (watch && (!stop || first.addLate)) {
       const decide = (results: readonly Undecided[]) => this.#decideRelations(model, results);
       const failure = await catchUp(this.#deps, {
@@ -192,10 +202,22 @@ export class Execution {
         watch,
         decide,
       });
-      if (failure) return isExhausted(failure) ? { ...failure, leavesHoles: true } : failure;
+      if (failure)
+        return isExhausted(failure) ? { ...failure, ...detour, leavesHoles: true } : failure;
     }
-    if (!stop) return undefined;
-    const indexes = await indexesOf(model);
+    return stop && this.#withRemedies(model, first, { ...detour, ...stop });
+  }
+
+  async #detourFor(model: Model, tasks: readonly Task[]): Promise<Pick<Exhausted, 'ownerless'>> {
+    const { budget, retries, indexesOf } = this.#deps;
+    if (!budget.isOutOfRows || retries.detour.state === 'taken') return {};
+    const ownerless = ownerlessIndexes(model, tasks, await indexesOf(model));
+    return ownerless ? { ownerless } : {};
+  }
+
+  async #withRemedies(model: Model, first: Planned, stop: Exhausted): Promise<Exhausted> {
+    const report = this.#deps.reports.of(model, first);
+    const indexes = await this.#deps.indexesOf(model);
     const index = avoidableIndex(model, first, indexes);
     const { scans } = planQuery(model, first.query, { indexes, order: first.order });
     return {
@@ -207,10 +229,18 @@ export class Execution {
   }
 
   async #scan(model: Model, tasks: readonly Task[], scope: ReadScope): Promise<Stop | undefined> {
+    const { budget, retries, indexesOf } = this.#deps;
+    const { detour } = retries;
     for (let steps = this.#stepsOf(tasks); steps.length > 0; steps = this.#stepsOf(tasks)) {
       for (const call of splitIntoCalls(steps, this.#rowsPerCall)) {
         if (this.#deps.contender) await this.#deps.contender.takeTurn(call);
-        if (this.#deps.budget.left <= 0) return outOfRecords;
+        if (budget.left <= 0) return outOfRecords;
+        const isCrowded = call.some(({ scan }) => scan.stoppedAt !== undefined);
+        if (detour.state === 'trying' && (isCrowded || detour.left <= 0)) return outOfRecords;
+        if (isCrowded && detour.mayTry(budget)) {
+          const ownerless = ownerlessIndexes(model, tasks, await indexesOf(model));
+          if (ownerless) return { stop: 'crowded', ownerless };
+        }
         const outcome = await this.#read(model, call, scope);
         if (outcome === 'tooLarge') break;
         if (outcome) return outcome;
@@ -300,6 +330,8 @@ export class Execution {
       const count = scan.scan.source.kind === 'keys' ? size : batch.edges.length;
       budget.spend(count, task.keyWeight);
       report.examined += count;
+      // An empty range takes work too.
+      this.#deps.retries.detour.left -= Math.max(1, count);
     }
     return results;
   }

@@ -1,8 +1,15 @@
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import { conjunctsOf } from '../../data/queries/conditions.ts';
-import { adviseIndex, orderings, planQuery, type Plan } from '../../data/queries/plan.ts';
+import {
+  adviseIndex,
+  orderings,
+  planQuery,
+  scansWords,
+  type Plan,
+} from '../../data/queries/plan.ts';
+import type { IndexName } from './stops.ts';
 import type { Planned } from './task.ts';
-import { adviseOwnerIndex } from '../../data/queries/rule-plan.ts';
+import { adviseOwnerIndex, planWithRules } from '../../data/queries/rule-plan.ts';
 
 export interface PlanReport {
   readonly model: string;
@@ -75,4 +82,29 @@ export function avoidableIndex(
     plan.scans.length > 1 && conjunctsOf(query.filter).some(({ kind }) => kind === 'or');
   const mayBeNarrower = other.narrowing > 0 && plan.scans.some(({ isExact }) => !isExact);
   return mayOverlap || mayBeNarrower || other.ordering > plan.ordering ? used : undefined;
+}
+
+/** Returns the indexes that keep the rules from choosing another, or undefined if they would choose none anyway. */
+export function ownerlessIndexes(
+  model: Model,
+  [first, second]: readonly Planned[],
+  all: readonly ModelIndex[],
+): readonly IndexName[] | undefined {
+  // The ordinary plan of a search runs beside those of its words.
+  if (!first?.implied || scansWords(first.plan)) return undefined;
+  const { query, order, implied } = first;
+  const avoided: string[] = [];
+  let found: readonly IndexName[] | undefined;
+  for (let { plan } = first; indexesIn(plan).length > 0;) {
+    avoided.push(...indexesIn(plan));
+    const options = { order, indexes: all.filter(({ name }) => !avoided.includes(name)) };
+    plan = planQuery(model, query, options);
+    const own = { query, plan, isRepeated: second !== undefined };
+    const ruled = planWithRules(model, own, implied, options);
+    if (!ruled) continue;
+    found = avoided.map((index) => ({ model: model.name, index }));
+    // Otherwise an index in the query's order would soon take over again.
+    if (ruled.maxSorted === undefined) break;
+  }
+  return found;
 }

@@ -56,11 +56,14 @@ export async function readOwnRecords(
   };
   const converted = { ...page, after: convert('after'), before: convert('before') };
   const found = await readPage(converted).catch(unlessRefused);
-  if (!found) return undefined;
-  const { startCursor, endCursor, edges, ...rest } = found;
   // A short page continues from its last record. Only a range's cursor can continue without one.
-  if (edges.length === 0 && (startCursor ?? endCursor) !== undefined) return undefined;
+  if (!found || isEmptyShortPage(found)) return undefined;
+  const { startCursor: _start, endCursor: _end, edges, ...rest } = found;
   return { ...rest, edges: edges.map(({ entry }) => new RangeEdge(entry, readable)) };
+}
+
+export function isEmptyShortPage({ edges, startCursor, endCursor }: RangeResult): boolean {
+  return edges.length === 0 && (startCursor ?? endCursor) !== undefined;
 }
 
 /** A range has no scan limit, and words its own denials. */

@@ -1,12 +1,14 @@
 import { StoreError } from '../../base/errors.ts';
 import type { Model } from '../../data/models/model.ts';
 import { maxRestarts, type Restarts } from '../../data/service/read/watch/scan-watch.ts';
+import { OwnerDetour } from './owner-detour.ts';
 import type { Run } from './run.ts';
 import { isExhausted, type Exhausted, type IndexName, type Stop } from './stops.ts';
 
 /** Decides how a field continues after a stop. Each case ends, at the latest, with a plan that uses no index. */
 export class Retries {
   readonly restarts: Restarts = { count: 0, suspects: [] };
+  readonly detour = new OwnerDetour();
   expandsFully = false;
   readonly #unavailable: IndexName[];
   readonly #avoided: IndexName[] = [];
@@ -20,24 +22,36 @@ export class Retries {
 
   allows({ name }: Model, index: string): boolean {
     const isIt = (one: IndexName): boolean => one.model === name && one.index === index;
-    return !this.#unavailable.some(isIt) && !this.#avoided.some(isIt);
+    return (
+      !this.#unavailable.some(isIt) && !this.#avoided.some(isIt) && !this.detour.avoided.some(isIt)
+    );
   }
 
   /** Prepares the next attempt, or returns the field's error if there is none. */
   after(stop: Stop, run: Run): StoreError | undefined {
     const { budget } = run;
-    if (isExhausted(stop)) {
+    if (stop.stop === 'crowded') {
+      this.detour.startTrial(stop.ownerless, budget);
+    } else if (isExhausted(stop) && this.detour.state === 'trying') {
+      this.detour.endTrial();
+    } else if (isExhausted(stop)) {
       this.#firstExcess ??= stop;
-      const expands = stop.lacksRanges === true && !this.expandsFully;
-      if (!(expands || stop.avoidable) || budget.refundable < budget.spent)
+      if (budget.refundable < budget.spent || !this.#changePlan(stop, run))
         return limitError(run, this.#firstExcess, this.#unavailable);
-      if (expands) this.expandsFully = true;
-      else if (stop.avoidable) this.#avoided.push(stop.avoidable);
     } else if (stop.stop === 'index' || ++this.restarts.count > maxRestarts) {
       this.#unavailable.push(stop);
     }
     budget.refundAll();
     return undefined;
+  }
+
+  /** Returns false if no other plan is worth trying. */
+  #changePlan({ ownerless, lacksRanges, avoidable }: Exhausted, { budget }: Run): boolean {
+    if (ownerless) this.detour.take(ownerless, budget);
+    else if (lacksRanges && !this.expandsFully) this.expandsFully = true;
+    else if (avoidable) this.#avoided.push(avoidable);
+    else return false;
+    return true;
   }
 }
 

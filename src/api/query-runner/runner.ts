@@ -1,3 +1,4 @@
+import { StoreError } from '../../base/errors.ts';
 import { countEntries } from '../../data/service/records/shown-size.ts';
 import { collationAt, type IndexInput } from '../../replication/indexing/definition.ts';
 import { keyspaceFor } from '../../data/models/model-keyspace.ts';
@@ -16,7 +17,7 @@ import { ScanBudget } from './budget.ts';
 import { QueryCursors } from './cursors.ts';
 import { Execution } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
-import { readableOf } from './readable.ts';
+import { isEmptyShortPage, readableOf } from './readable.ts';
 import { QueryReads, type QueryFlags } from './reads.ts';
 import { toRow } from './rows.ts';
 import { allowsShortPage, isStop, outOfRecords, type Stop } from './stops.ts';
@@ -59,8 +60,11 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
     plans,
     // The response is charged once the workspace has been released, so that nothing counts twice.
     async pages(queries, page, call) {
-      const pages = await runField(operation, queries, { call, flags: page }, (run) =>
-        readPages(run, queries, page),
+      const pages = await runField<RangeResult>(
+        operation,
+        queries,
+        { call, flags: page },
+        (run, keep) => readPages(run, queries, page, keep),
       );
       for (const { edges } of pages)
         for (const { entry } of edges) countEntries(call.responseSize, entry);
@@ -99,12 +103,18 @@ function runField<Result extends object>(
   });
 }
 
-/** Runs `work`, and runs it again after each stop that another attempt may avoid. Throws LIMIT_EXCEEDED. */
+/**
+ * Runs `work`, and runs it again after each stop that another attempt may avoid. If all fail, it returns what `work`
+ * has passed to `keep`, or throws LIMIT_EXCEEDED.
+ */
 async function attempt<Result>(
   { deps, budget: shared, plans, contender }: Operation,
   queries: readonly Query[],
   { call, flags }: { call: Call; flags: QueryFlags },
-  work: (run: Run) => Promise<readonly Result[] | Stop>,
+  work: (
+    run: Run,
+    keep: (fallback: readonly Result[]) => void,
+  ) => Promise<readonly Result[] | Stop>,
 ): Promise<readonly Result[]> {
   const { store, caller, models } = deps;
   const [first] = queries;
@@ -119,6 +129,8 @@ async function attempt<Result>(
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
     usableIndexes(of, stored).filter(({ name }) => retries.allows(of, name));
   const stored = await storedOf(model);
+  let kept: readonly Result[] | undefined;
+  const keep = (fallback: readonly Result[]): void => void (kept = fallback);
   for (;;) {
     contender?.checkIndexes((index) => retries.allows(model, index));
     const indexes = usable(model, stored);
@@ -139,10 +151,14 @@ async function attempt<Result>(
     });
     try {
       const run = { deps, budget, memory, model, reads, execution, reports, stored, indexes };
-      const outcome = await work(run);
+      const outcome = await work(run, keep);
       if (!isStop(outcome)) return outcome;
       const error = retries.after(outcome, run);
       if (error) throw error;
+    } catch (error) {
+      const code = error instanceof StoreError && error.code;
+      if (kept && (code === 'LIMIT_EXCEEDED' || code === 'READ_TIMEOUT')) return kept;
+      throw error;
     } finally {
       memory.release();
     }
@@ -175,6 +191,7 @@ async function readPages(
   run: Run,
   queries: readonly Query[],
   args: Parameters<QueryRunner['pages']>[1],
+  keep: (fallback: readonly RangeResult[]) => void,
 ): Promise<readonly RangeResult[] | Stop> {
   const { deps, model, execution, reads } = run;
   const request = await toPageRequest(run, queries[0]?.order ?? [], args);
@@ -196,6 +213,27 @@ async function readPages(
     stop = await execution.run(model, tasks);
   }
   if (stop && !allowsShortPage(stop)) return stop;
+  const failure = await restoreShed(run, tasks);
+  if (failure) return failure;
+  const pages = tasks.map((task) => task.result());
+  if (!pages.every((page) => page !== undefined)) return stop ?? outOfRecords;
+  const shared = await reads.finish(model);
+  if (isStop(shared)) return shared;
+  const results = pages.map((page) => Object.assign(page, shared));
+  if (!needsOwnerIndex(stop, results)) return results;
+  keep(results);
+  return stop;
+}
+
+function needsOwnerIndex(stop: Stop | undefined, pages: readonly RangeResult[]): stop is Stop {
+  return stop !== undefined && 'ownerless' in stop && pages.some(isEmptyShortPage);
+}
+
+/** Reads the records of which the pages have kept only the sort keys. */
+async function restoreShed(
+  { execution, model }: Run,
+  tasks: readonly PageTask[],
+): Promise<Stop | undefined> {
   for (const task of tasks) {
     const { shedIds } = task;
     if (shedIds.length === 0) continue;
@@ -203,11 +241,7 @@ async function readPages(
     if (isStop(records)) return records;
     task.restore(records);
   }
-  const pages = tasks.map((task) => task.result());
-  if (!pages.every((page) => page !== undefined)) return stop ?? outOfRecords;
-  const shared = await reads.finish(model);
-  if (isStop(shared)) return shared;
-  return pages.map((page) => Object.assign(page, shared));
+  return undefined;
 }
 
 function orderedAlternative(

@@ -1,7 +1,7 @@
 /** The reasons why a query stops without a result. Each step returns them, and only `retries.ts` makes one an error. */
 import { repeatInSlices, type SliceClock } from '../../base/runtime/time-slices.ts';
 
-export type Stop = Exhausted | IndexUnavailable | Gap;
+export type Stop = Exhausted | IndexUnavailable | Gap | Crowded;
 
 export interface IndexName {
   readonly model: string;
@@ -17,6 +17,8 @@ export interface Exhausted {
   readonly missingIndex?: { readonly model: string; readonly directive: string };
   /** An index of the plan, without which the query may need fewer records. */
   readonly avoidable?: IndexName | undefined;
+  /** Set if hidden rows used up the limit, and the rules would choose an index without these. */
+  readonly ownerless?: readonly IndexName[];
   /** True if the plan fixed fewer fields than it could have, to save ranges. */
   readonly lacksRanges?: boolean;
   /** True if even the part that was scanned may lack matches, so that a page cannot end early. */
@@ -31,6 +33,12 @@ export interface IndexUnavailable extends IndexName {
 /** Records may have moved past a scan of this index, and the change logs cannot say which. The query starts again. */
 export interface Gap extends IndexName {
   readonly stop: 'gap';
+}
+
+/** A scan has passed many hidden rows. The query tries the index that the rules choose without these. */
+export interface Crowded {
+  readonly stop: 'crowded';
+  readonly ownerless: readonly IndexName[];
 }
 
 export const outOfRecords: Exhausted = { stop: 'records' };
