@@ -143,13 +143,23 @@ async function readPages(
   if (!listed) throw new Error('pages were requested without their index');
   const values: Page[] = [];
   const sessions: string[] = [];
+  // Below a `@belongsTo`, many parents are the same record.
+  const names = all.map((query) => JSON.stringify(query));
+  const distinct = new Map(all.map((query, at) => [names[at], query]));
   // The store limits the pages in flight for each call, so the calls take turns.
-  for (const queries of chunksOf(all)) {
+  for (const queries of chunksOf([...distinct.values()])) {
     const found = await readIndexPages({ store, clock, timeouts }, call, { ...listed, queries });
     values.push(...found.pages);
     sessions.push(found.session);
   }
-  return { values, sessions };
+  if (distinct.size === all.length) return { values, sessions };
+  const byName = new Map(distinct.keys().map((name, at) => [name, values[at]]));
+  const pages = names.flatMap((name) => byName.get(name) ?? []);
+  // The store counted each page once, but the response repeats it for every parent.
+  const counted = new Set(values);
+  for (const { edges } of pages.filter((page) => !counted.delete(page)))
+    for (const { entry } of edges) countEntries(call.responseSize, entry);
+  return { values: pages, sessions };
 }
 
 function readRelatedMatches(
