@@ -355,7 +355,7 @@ export function indexConditionsOf(
   return { index: source.index, conditions: source.conditions };
 }
 
-/** Returns the `@index` directive that would give the query a better plan, if there is one. */
+/** Returns the directive that would give the query a better plan, if there is one. */
 export function adviseIndex(
   model: Model,
   query: Pick<Query, 'filter' | 'order'>,
@@ -384,5 +384,13 @@ export function adviseIndex(
     if (gain > 0 || (gain > -1 && plan.ordering > current.ordering))
       return `@index(name: "${name}", fields: [${fields.map((one) => `"${one}"`).join(', ')}])`;
   }
-  return undefined;
+  return current.narrowing === 0 ? adviseSearchable(model, conjuncts) : undefined;
+}
+
+function adviseSearchable(model: Model, conjuncts: readonly Filter[]): string | undefined {
+  const field = conjuncts
+    .flatMap((one) => (one.kind === 'or' ? one.filters : one))
+    .map((one) => (one.kind === 'matches' ? fieldsByName(model).get(one.path.join()) : undefined))
+    .find((one) => one && !one.isSearchable);
+  return field && `@searchable on "${field.name}"`;
 }

@@ -18,7 +18,7 @@ export function checkWords(text: string): string | undefined {
     const start = word.slice(0, startLength);
     const count = (counts.get(start) ?? 0) + 1;
     if (count > maxSimilarWords)
-      return `Must have at most ${maxSimilarWords} different words that start with the same ${startLength} characters to be searchable.`;
+      return `Must have at most ${maxSimilarWords} different words with the same start to be searchable; more start with ${JSON.stringify(start)}.`;
     counts.set(start, count);
   }
   return undefined;

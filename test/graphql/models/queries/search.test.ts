@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { partitionPrefix } from '../../../../src/data/models/partition.ts';
-import { planQuery } from '../../../../src/data/queries/plan.ts';
+import { adviseIndex, planQuery } from '../../../../src/data/queries/plan.ts';
 import { and, eq, not, or, related } from '../../../queries/filters.ts';
 import { admin, compile, user } from '../support.ts';
 import { callOf, idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
@@ -42,6 +42,15 @@ test.each([
   const query = toQuery({ filter: search(text) });
   const { scans } = planQuery(compile(schema).models[0], query, { wordRank: 0 });
   expect(scans).toMatchObject([expected]);
+});
+
+test.each([
+  ['copy', '@searchable on "copy"'],
+  ['title', undefined],
+])('the advice for a search of %s is %s', (field, advice) => {
+  expect(adviseIndex(compile(schema).models[0], toQuery({ filter: search('a', field) }))).toBe(
+    advice,
+  );
 });
 
 test('a search has the same result with its index, and is never much dearer', () =>

@@ -277,7 +277,7 @@ function given(value: unknown, at: string): unknown {
   if (value !== null) return value;
   throw invalid(
     at,
-    'is null. Leave it out to match every record, or use { isNull: true } to match a missing value',
+    'is null. Leave out the whole field to match every record, or use { isNull: true } to match a missing value',
   );
 }
 
