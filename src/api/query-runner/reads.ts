@@ -108,7 +108,7 @@ export class QueryReads {
   readonly #budget: ScanBudget;
   readonly #call: Call;
   readonly #prefersUnlisted: boolean | undefined;
-  readonly #times: RequestTimes;
+  #times: RequestTimes;
   #receipt: ClientReceipt | undefined;
   /** The session of a USER's result is encrypted on first use. */
   #latest: { readonly session?: string | undefined };
@@ -188,8 +188,13 @@ export class QueryReads {
       keyspace: context.model.name,
       add: addOrStop,
     } as const;
+    const { store, clock } = this.#deps;
+    const leftMs = this.#times.deadlineMs - clock.monotonicMs();
     try {
-      const result = await this.#deps.store.scan(this.#callFor(context), request);
+      const result = await store.scan(this.#callFor(context), request);
+      // Without a timeout, a count has a time limit that depends on its size.
+      if (this.#call.options.timeoutMs === undefined)
+        this.#times = { ...this.#times, deadlineMs: clock.monotonicMs() + leftMs };
       return result ? this.#record(result, context).counted : [];
     } catch (error) {
       if (error instanceof Interruption) return error.reason;

@@ -68,6 +68,8 @@ export interface RowCounts {
   readonly tallies: readonly Tally[];
   /** The keys of the selected rows that are in no tally. */
   readonly others: readonly string[];
+  /** The keys of the index entries, if there were only a few. They show a cache which changes concern the count. */
+  readonly listedKeys: readonly string[] | undefined;
   /** The last key that was examined, if `limit` was reached. */
   readonly stoppedAt: string | undefined;
   /** True if `maxEntries` was reached. Any key may then be missing. */
@@ -83,6 +85,7 @@ export const countLimits = {
   rowBytes: 65_536,
   /** Nor is a row whose grouped terms are longer together, which bounds the size of a response. */
   groupedBytes: 8_192,
+  listedKeys: 100,
   /** Calls within both limits share a statement. */
   shared: { limit: 250, maxEntries: 1_000 },
 } as const;

@@ -9,8 +9,11 @@ import type { Call } from '../../data/service/store.ts';
 export class TimeLimit {
   readonly #clock: Clock;
   readonly #times: RequestTimes;
+  readonly #isForEachRead: boolean;
 
-  constructor(clock: Clock, times: RequestTimes) {
+  /** With `isForEachRead`, the time starts again for each wait, as it does for the steps of a count. */
+  constructor(clock: Clock, times: RequestTimes, { isForEachRead = false } = {}) {
+    this.#isForEachRead = isForEachRead;
     this.#clock = clock;
     this.#times = times;
   }
@@ -18,7 +21,9 @@ export class TimeLimit {
   /** Rejects with READ_TIMEOUT at the deadline. The read continues, and fills the cache for a retry. */
   async wait<T>(reading: Promise<T>): Promise<T> {
     const wrapped = reading.then((result) => ({ result }));
-    const finished = await withDeadline(this.#clock, wrapped, this.#times.deadlineMs);
+    const { startMs, deadlineMs } = this.#times;
+    const extraMs = this.#isForEachRead ? this.#clock.monotonicMs() - startMs : 0;
+    const finished = await withDeadline(this.#clock, wrapped, deadlineMs + extraMs);
     if (finished) return finished.result;
     const message = 'The access rules or their lookups could not be read before the timeout.';
     throw new StoreError('READ_TIMEOUT', message);

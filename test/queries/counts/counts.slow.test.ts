@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { segmentLimits } from '../../../src/data/service/count/count-parts.ts';
-import { admin, clientOf, user } from '../../graphql/models/support.ts';
+import { admin, clientOf, user, withModels } from '../../graphql/models/support.ts';
 import { withOverrides } from '../../simulation/controls/stores.ts';
 import { Moves } from '../../simulation/world/moves.ts';
 import { runSeed } from '../../support/seed.ts';
@@ -241,7 +241,7 @@ test.each([{}, { partitioner: 'MODULO_HASH' }, { partitioner: 'RANGE', splitKeys
     ),
 );
 
-test('a cached count ends with a write or an expiry', () =>
+test('a cached count ends with an expiry, or a write that concerns it', () =>
   withTasks({ retireEveryMs: 0 }, async ({ world, put, run, there }) => {
     world.network.delay = () => 1;
     const warm = async () => {
@@ -253,6 +253,13 @@ test('a cached count ends with a write or an expiry', () =>
     await put('Task', 'a', { owner: 'ada' });
     await put('Task', 'b', { owner: 'ada' }, { ttlSeconds: 1 });
     expect(await warm()).toEqual([2, true]);
+    await there.run('mutation { createTask(input: { id: "c", owner: "bob" }) { id } }');
+    const { data } = await run(`{ tasks(where: { ${ada} }) { totalCount receipt { validated } } }`);
+    expect(data.tasks.receipt.validated).toBe(true);
+    for (const [owner, count] of Object.entries({ ada: 3, bob: 2 })) {
+      await there.run(`mutation { updateTask(id: "c", input: { owner: "${owner}" }) { id } }`);
+      expect(await warm()).toEqual([count, true]);
+    }
     await there.run('mutation { deleteTask(id: "a") { id } }');
     expect(await warm()).toEqual([1, true]);
     await world.sleep(1_000);
@@ -315,3 +322,30 @@ test('each upTo limits its own field, and a filtered count stops at the highest'
     for (const upTo of [0, -1])
       expect((await ask(`totalCount(upTo: ${upTo})`)).code).toBe('BAD_USER_INPUT');
   }));
+
+test("a user's long counts take turns, and their rules have as much time as they do", async () => {
+  const calls = { running: 0, most: 0 };
+  const link = (inner, { world }) =>
+    onCounts(async (send, { from }) => {
+      const isLater = Number(from.startsWith('k'));
+      calls.most = Math.max(calls.most, (calls.running += isLater));
+      await world.sleep(20);
+      return send().finally(() => (calls.running -= isLater));
+    })(inner);
+  const sdl = `type Member @model { id: ID! n: Int }
+    type Task @model @allow(to: [READ], when: "exists('Member', auth.sub)") { id: ID! n: Int }`;
+  useShortSegments();
+  const body = async ({ world, store, put, run }) => {
+    world.network.delay = () => 1;
+    await put('Member', 'ada', {});
+    await fill(store, 200, () => ({}));
+    const fields = Array.from(
+      { length: 12 },
+      (_, n) => `c${n}: tasks(where: { id: { gt: "a", lt: "z${n}" } }) { totalCount }`,
+    );
+    const { data, errors } = await run(`{ ${fields.join(' ')} }`, { as: user('ada') });
+    expect(errors ?? Object.values(data)).toEqual(fields.map(() => ({ totalCount: 200 })));
+  };
+  await withModels(sdl, body, { cluster: { link } });
+  expect(calls.most).toBe(8);
+});

@@ -51,7 +51,19 @@ export function countRows(all: readonly MemoryRow[], request: CountRequest): Row
   }
   const stoppedAt = rows[limit - 1]?.ref.key;
   const isPartial = entries !== undefined && entries.length === maxEntries;
-  return { tallies: [...tallies.values()], others, stoppedAt, isPartial, expiresAtMs, bytes };
+  const listedKeys =
+    entries && entries.length <= countLimits.listedKeys
+      ? entries.map(({ ref }) => ref.key)
+      : undefined;
+  return {
+    tallies: [...tallies.values()],
+    others,
+    listedKeys,
+    stoppedAt,
+    isPartial,
+    expiresAtMs,
+    bytes,
+  };
 }
 
 function rowsOfEntries(all: readonly MemoryRow[], request: CountRequest): readonly MemoryRow[] {

@@ -36,6 +36,8 @@ interface Page {
   /** For a count, which has no rows: when it changes without a write, and the memory that it takes. */
   readonly expiresAtMs?: number;
   readonly extraBytes?: number;
+  /** For a count: the changes that concern it, if not all within its bounds do. */
+  readonly dependencies?: Dependencies | undefined;
   readonly confirmations?: Confirmations | undefined;
 }
 
@@ -257,6 +259,7 @@ class PageRead<P extends Page> {
       within: detachedBounds(this.#within),
       index,
       rows: rows.map(({ key }) => key),
+      ...page.dependencies,
     };
     return {
       name: this.#name,

@@ -24,11 +24,14 @@ import { checkUsable, entryPosition, keyPrefixOf, requireIndex } from '../indexe
 import { rangeBounds } from '../read/range-page.ts';
 import type { Entry } from '../store.ts';
 import type { CountQuery, IndexRange } from './count-api.ts';
+import type { Dependencies } from '../cache/cache-entry.ts';
 
 /** A segment takes a replica up to about 100 ms. Tests lower these. */
 export const segmentLimits = {
   firstKeys: 1_000,
   keys: 5_000,
+  /** Of all segments of a round together, because each key can add kilobytes of groups to a response. */
+  groupedKeys: 2_000,
   bytes: 8_388_608,
   /** Each segment passes all entries of a range that is not in key order. Beyond this many, it tests the cells instead. */
   entries: 100_000,
@@ -115,6 +118,20 @@ export function isMatch({ selections }: Part, entry: Entry): boolean {
   return (
     selections?.some((one) => entryPosition(one, { ...entry, live: [shown] }) !== undefined) ?? true
   );
+}
+
+export function isGrouped({ terms }: Part): boolean {
+  return terms?.ranges[0]?.groupAfter !== undefined;
+}
+
+/** A short count of one index range changes only with one of its keys, or with a key that enters the range. */
+export function dependenciesOf(
+  part: Part,
+  { listedKeys, isPartial, stoppedAt }: Segment,
+): Dependencies | undefined {
+  const [only, second] = part.selections ?? [];
+  if (!only || second || !listedKeys || isPartial || stoppedAt !== undefined) return undefined;
+  return { keys: listedKeys, index: only.index, range: { from: only.from, to: only.to } };
 }
 
 /** The next segment of a part. */

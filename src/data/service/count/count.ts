@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { StoreError } from '../../../base/errors.ts';
 import { mapInSlices } from '../../../base/runtime/time-slices.ts';
 import { roundedMs } from '../../../replication/coordinator/attempt.ts';
@@ -22,7 +23,20 @@ import type { RequestScope } from '../request/request-scope.ts';
 import { withStamp, type Session } from '../sessions/session.ts';
 import type { Call, CountResult, Entry, RequestArguments } from '../store.ts';
 import type { Counted } from './count-api.ts';
-import { firstStep, isMatch, partsOf, stepAfter, type Part, type Step } from './count-parts.ts';
+import {
+  dependenciesOf,
+  firstStep,
+  isGrouped,
+  isMatch,
+  partsOf,
+  segmentLimits,
+  stepAfter,
+  type Part,
+  type Step,
+} from './count-parts.ts';
+import { Limiter } from '../../../base/runtime/limiter.ts';
+import { memoize } from '../../../base/runtime/memoize.ts';
+import { withDeadline } from '../../../base/runtime/deadline.ts';
 
 type CountDeps = FindDeps & { readonly timeouts: TimeoutRules };
 
@@ -33,6 +47,14 @@ interface OpenPart extends Part {
 
 /** The keys that the segments of one round may examine together, which bounds the memory of a count. */
 const keysPerRound = 100 * countLimits.shared.limit;
+/** By tenant. */
+const limitersOf = memoize<object, LRUCache<string, Limiter>>(
+  () =>
+    new LRUCache({
+      max: 1_000,
+      memoMethod: () => new Limiter({ maxRunning: 4, maxQueued: Infinity }),
+    }),
+);
 const maxReadKeys = 500;
 const extraMsPerKey = 0.2;
 const noGroups: Segment['groups'] = new Map();
@@ -94,8 +116,8 @@ class Count {
     if (areVisible && policies[keyspace.conflicts].isLww)
       this.#session = withStamp(this.#session, Math.floor(clock.nowMs() * 1_000));
     await this.#see([]);
-    while (open.length > 0) {
-      await this.#advance(open);
+    for (let round = 0; open.length > 0; round++) {
+      await (round === 0 ? this.#advance(open) : this.#advanceInTurn(open));
       open = open.filter((part) => part.step && this.#wanted(part) > 0);
       this.#receipts = [combineReceipts(this.#receipts)];
     }
@@ -110,6 +132,23 @@ class Count {
     });
   }
 
+  /** A tenant's long counts take turns, user by user, so that many of them load the replicas no more than a few. */
+  async #advanceInTurn(open: readonly OpenPart[]): Promise<void> {
+    const { coordinator } = this.#deps;
+    const { tenant, claims } = this.#call.caller;
+    const turn = Promise.withResolvers<true>();
+    const advance = (): Promise<void> => {
+      turn.resolve(true);
+      return this.#advance(open);
+    };
+    const advancing = limitersOf(coordinator)
+      .memo(tenant)
+      .run(advance, JSON.stringify(claims?.['sub']));
+    const waiting = Promise.race([turn.promise, advancing]);
+    if (!(await withDeadline(coordinator.clock, waiting, this.#deadlineMs))) this.#checkTime();
+    await advancing;
+  }
+
   /** Counts a segment of each of the first parts, and then reads the keys that they left undecided. */
   async #advance(open: readonly OpenPart[]): Promise<void> {
     const { keyspace } = this.#scope;
@@ -117,10 +156,12 @@ class Count {
     const counting: Promise<(readonly [string, OpenPart])[]>[] = [];
     let keys = 0;
     for (const part of open) {
-      keys += Math.max(part.step?.limit ?? 0, countLimits.shared.limit);
-      if (!part.step || keys > keysPerRound) break;
+      const maxKeys = isGrouped(part) ? segmentLimits.groupedKeys : keysPerRound;
+      const step = part.step && { ...part.step, limit: Math.min(part.step.limit, maxKeys) };
+      keys += Math.max(step?.limit ?? 0, countLimits.shared.limit);
+      if (!step || keys > maxKeys) break;
       counting.push(
-        this.#countNext(part, part.step, options).then((left) =>
+        this.#countNext(part, step, options).then((left) =>
           left.map((key) => [key, part] as const),
         ),
       );
@@ -143,7 +184,7 @@ class Count {
     const { merges } = policies[keyspace.conflicts];
     const query = { limit, maxEntries, terms: part.terms, merges, except };
     const variant = JSON.stringify(query);
-    // The cache keeps a segment as a page without rows, which any change within its bounds ends.
+    // The cache keeps a segment as a page without rows.
     const reading = readCachedPage(this.#deps, {
       ...{ keyspace, bounds, limit, variant, reverse: false, keepsPlace: () => false },
       readOptions: options,
@@ -154,9 +195,20 @@ class Count {
           query,
           plan,
         );
-        const texts = [variant, ...found.undecided, ...found.groups.keys()];
+        const texts = [
+          variant,
+          ...(found.listedKeys ?? []),
+          ...found.undecided,
+          ...found.groups.keys(),
+        ];
         const extraBytes = texts.reduce((sum, { length }) => sum + 100 + 2 * length, 0);
-        return { ...found, rows: [], more: false, extraBytes };
+        return {
+          ...found,
+          rows: [],
+          more: false,
+          extraBytes,
+          dependencies: dependenciesOf(part, found),
+        };
       },
     });
     const segment = await withPageErrors(options, reading);
@@ -223,17 +275,21 @@ class Count {
     );
   }
 
+  #checkTime(): void {
+    const { keyspace, resolved } = this.#scope;
+    if (this.#call.isAbandoned?.()) throw abandonedError();
+    if (this.#deps.coordinator.clock.monotonicMs() + 1 < this.#deadlineMs) return;
+    const timeoutMs = Math.round(this.#deadlineMs - resolved.plan.startMs);
+    const message = `The count of ${keyspace.name} did not finish within ${timeoutMs} ms. Narrow "where", pass "upTo" to "totalCount", or raise "timeoutMs".`;
+    throw new StoreError('READ_TIMEOUT', message, { keyspace: keyspace.name });
+  }
+
   /** Returns the options for a step that starts now. Throws READ_TIMEOUT if the count has no time left. */
   #nextOptions(): ReadOptions {
-    const { keyspace, resolved, session } = this.#scope;
+    const { resolved, session } = this.#scope;
     const { plan, bound } = resolved;
-    if (this.#call.isAbandoned?.()) throw abandonedError();
+    this.#checkTime();
     const nowMs = this.#deps.coordinator.clock.monotonicMs();
-    if (nowMs >= this.#deadlineMs) {
-      const timeoutMs = Math.round(this.#deadlineMs - plan.startMs);
-      const message = `The count of ${keyspace.name} did not finish within ${timeoutMs} ms. Narrow "where", pass "upTo" to "totalCount", or raise "timeoutMs".`;
-      throw new StoreError('READ_TIMEOUT', message, { keyspace: keyspace.name });
-    }
     const deadlineMs = Math.min(
       this.#deadlineMs,
       Math.max(plan.deadlineMs, nowMs + this.#deps.timeouts.requestMs),

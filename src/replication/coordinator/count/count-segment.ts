@@ -253,6 +253,9 @@ class SegmentCount {
       count: sum(tallies.map(({ count }) => count)),
       groups: addGroups(tallies),
       undecided: [...buckets.others, ...listed],
+      listedKeys: replies.every(({ listedKeys }) => listedKeys)
+        ? [...new Set(replies.flatMap(({ listedKeys = [] }) => listedKeys))]
+        : undefined,
       stoppedAt: this.#stoppedAt,
       isPartial: isPartial(responses),
       expiresAtMs: Math.min(...replies.map(({ expiresAtMs }) => expiresAtMs)),

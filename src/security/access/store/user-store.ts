@@ -164,8 +164,7 @@ function scanVisible(request: UserRequest, args: PageRequest, call: Call): Promi
 
 /** Returns the number of items that extend a request's default timeout. */
 function itemsOf(args: Request): number {
-  if (args.kind === 'count') return Infinity;
-  if (args.kind === 'findEach') return args.queries.length - 1;
+  if (args.kind === 'findEach' || args.kind === 'count') return args.queries.length - 1;
   return args.kind === 'putMany' ? args.items.length : 0;
 }
 
@@ -177,7 +176,9 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
   return (call, args) =>
     respond(deps, call.caller, (responses, memory) => {
       const { clock } = deps.coordinator;
-      const limit = new TimeLimit(clock, requestTimes(call, clock, deps.timeouts, itemsOf(args)));
+      const limit = new TimeLimit(clock, requestTimes(call, clock, deps.timeouts, itemsOf(args)), {
+        isForEachRead: args.kind === 'count' && call.options.timeoutMs === undefined,
+      });
       const { caller, refusesStale } = call;
       const request = startUserRequest(deps, caller, args.keyspace, {
         limit,

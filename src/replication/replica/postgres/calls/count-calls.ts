@@ -102,13 +102,14 @@ type TallyColumns = readonly [string, string, number, (Tally['groups'] | null)?]
 
 function toCounts(row: Row | undefined): RowCounts | ReplicaError {
   if (!row) return missingIdentityError();
-  const [, , isReady, tallies, others, stoppedAt, isPartial, expiresAtMs, bytes] = row;
+  const [, , isReady, tallies, others, stoppedAt, isPartial, expiresAtMs, bytes, listedKeys] = row;
   if (isReady !== true) return new IndexNotReadyError();
   return {
     tallies: ((tallies ?? []) as readonly TallyColumns[]).map(([key, digest, count, groups]) => {
       return { key, digest, count, groups: groups ?? undefined };
     }),
     others: (others ?? []) as readonly string[],
+    listedKeys: (listedKeys ?? undefined) as RowCounts['listedKeys'],
     stoppedAt: (stoppedAt ?? undefined) as string | undefined,
     isPartial: isPartial === true,
     expiresAtMs: Number(expiresAtMs ?? Infinity),

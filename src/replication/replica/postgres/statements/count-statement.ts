@@ -129,6 +129,8 @@ const entries = `entries as materialized (
     order by position limit r.most
   ) e limit i.max_entries),`;
 
+const listedKeys = `case when (select count(*) from entries) <= ${countLimits.listedKeys} then to_json(array(select key from entries)) end`;
+
 const cellsOfEntries = `
   select * from (
     select key, bool_and(is_sure) as is_sure from entries where key >= i.low and key < i.high group by key order by key limit i.most
@@ -183,7 +185,8 @@ export function countRows(shape: CountShape): Statement {
         from rated group by 1, bucket, case when worth < 0 or worth >= 0 and i.listed is not null then key end)
       select json_agg(json_build_array(key, digest::text, records${isGrouped ? `, ${groups}` : ''})) filter (where is_tally),
         json_agg(key) filter (where not is_tally), case when sum(examined) = i.most then max(key) end,
-        ${hasEntries ? '(select count(*) = i.max_entries from entries)' : 'false'}, min(gone_at), sum(bytes)::int8
+        ${hasEntries ? '(select count(*) = i.max_entries from entries)' : 'false'}, min(gone_at), sum(bytes)::int8,
+        ${hasEntries ? listedKeys : 'null'}
       from tallies
     ) p`,
   };
