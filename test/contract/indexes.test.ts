@@ -117,6 +117,44 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
     replica = kind === 'memory' ? new MemoryReplica(options) : postgres;
   });
 
+  describe('a distinct scan', () => {
+    const distinct = { prefix: '1:c', window: 100 };
+    const range = { from: '1:c', to: '1:d', distinct };
+
+    test.each([
+      [{}, 'c1 a,c2 s,c3 b', 'exhausted'],
+      [{ reverse: true }, 'c6 s,c3 b,c1 a', 'exhausted'],
+      [{ from: '1:c3' }, 'c3 b,c4 s', 'exhausted'],
+      [{ from: '1:c3', reverse: true }, 'c6 s,c3 b', 'exhausted'],
+      [{ window: 3 }, 'c1 a,c2 s,c3 a', 'window'],
+      [{ window: 2, reverse: true }, 'cé a', 'window'],
+      [{ window: 3, limit: 2 }, 'c1 a,c2 s', 'cut'],
+      [{ window: 3, bytes: 1 }, 'c1 a', 'cut'],
+    ])('with %j lists %s', async ({ window = 100, ...changes }, expected, end) => {
+      await build();
+      await put('a', termsAt(1, '1:b', '1:c1', '1:c3', '1:cé', '1:d'));
+      await put('b', termsAt(1, '1:c3', '1:cé'));
+      const version = { dot: { actor: 'b', counter: 1 }, writeId: 'b', writtenAtUs: 1, value: '1' };
+      const conflict = write(next(), seenOf(emptyCell), version);
+      await put('s', termsAt(1, '1:c2', '1:c4', '1:c6'), { next: conflict });
+      const request = { ...range, ...changes, distinct: { ...distinct, window }, summed: true };
+      expect((await entries(request)).join().replaceAll('1:', '')).toBe(expected);
+      const { exhausted, endsWindow = false, sum } = await scan(request);
+      expect([exhausted, endsWindow]).toEqual([end === 'exhausted', end === 'window']);
+      expect(await replica.pageDigest(scanOf(request), inTime())).toEqual(sum);
+    });
+
+    test('gets past large cells that it leaves out', async () => {
+      await build();
+      const value = JSON.stringify('x'.repeat(900_000));
+      for (let n = 0; n < 20; n++) await put(`k${n}`, termsAt(1, '1:c1', '1:c2'), { value });
+      await put('z', termsAt(1, '1:c3'));
+      const { cells, exhausted } = await scan({ ...range, from: '1:c2' });
+      expect([cells.length, exhausted]).toEqual([1, kind === 'memory']);
+      expect(await entries({ ...range, from: cells[0].key })).toEqual(['1:c3 z']);
+    });
+  });
+
   describe('the catalog', () => {
     test('is empty until one is installed, and never goes back', async () => {
       expect(await state()).toEqual({ catalog: emptyCatalog, ready: [], backfill: undefined });

@@ -58,7 +58,12 @@ const scopes = [
   { ...scope, modulo: { divisor: 3, remainder: 1 } },
 ];
 const scans = both.flatMap((reverse) =>
-  [{}, { bounded: true }, { bounded: true, indexed: true }].map((shape) => [{ reverse, ...shape }]),
+  [
+    {},
+    { bounded: true },
+    { bounded: true, indexed: true },
+    { bounded: true, indexed: true, distinct: true },
+  ].map((shape) => [{ reverse, ...shape }]),
 );
 const cursors = both.map((hasCursor) => [hasCursor]);
 const scopedCursors = scopes.flatMap((one) => both.map((hasCursor) => [one, hasCursor]));

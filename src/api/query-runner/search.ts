@@ -18,6 +18,8 @@ const maxWords = 4;
 const minRarePrefix = 3;
 /** The records that a USER's narrow plan reads first, because a word index also lists everyone else's. */
 const userHeadStart = 250;
+/** The part of a request's own timeout that the words leave to the ordinary plan, since one read can take all of theirs. */
+const reservedShare = 0.25;
 
 /** Returns undefined unless a word index can serve the query. */
 export function searchOf(models: QueryRunnerDeps['models'], query: Query): Search | undefined {
@@ -35,7 +37,7 @@ interface SearchScope {
   readonly plans: PlanReport[];
 }
 
-/** Returns the first complete result, or else a short page. Throws LIMIT_EXCEEDED only if every contender has failed. */
+/** Returns the first complete result, or else a short page. A word that is too common or cannot be read only drops out. */
 export async function runSearch<Result extends object>(
   search: Search,
   scope: SearchScope,
@@ -48,8 +50,10 @@ export async function runSearch<Result extends object>(
   const outcome: { winner?: Contender; results?: readonly Result[]; error?: unknown } = {};
   const run = async (contender: Contender): Promise<void> => {
     if (!(await contender.start())) return;
+    const isWord = contender.wordRank !== undefined;
     try {
-      const waitedMs = deps.clock.monotonicMs() - startMs;
+      const reservedMs = isWord ? reservedShare * (call.options.timeoutMs ?? 0) : 0;
+      const waitedMs = deps.clock.monotonicMs() - startMs + reservedMs;
       const results = await attempt(contender, { ...call, waitedMs });
       const isShort = results.some((page) => 'endCursor' in page || 'startCursor' in page);
       // A word's short page gets further than the ordinary plan's.
@@ -58,9 +62,17 @@ export async function runSearch<Result extends object>(
       if (!isShort) contest.turns.end();
     } catch (error) {
       if (error === withdrawal) return;
+      if (isWord && isOutage(error)) {
+        // The other words would wait for the same replicas.
+        for (const index of new Set(search.terms.map((term) => term.index)))
+          contest.unavailable.push({ model: search.model.name, index });
+        outcome.error = error;
+        return;
+      }
       if (!isExcess(error)) contest.turns.end();
       if (!(error instanceof StoreError)) throw error;
-      if (!isExcess(error) || contender.wordRank === undefined) outcome.error = error;
+      if (!isExcess(error)) outcome.error = error;
+      else if (!isWord) outcome.error ??= error;
     } finally {
       contest.turns.pass();
     }
@@ -78,6 +90,10 @@ export async function runSearch<Result extends object>(
   if (!results) throw error;
   deps.metrics?.searches.inc({ plan: winner?.wordRank === undefined ? 'ordinary' : 'words' });
   return results;
+}
+
+function isOutage(error: unknown): boolean {
+  return error instanceof StoreError && ['READ_TIMEOUT', 'QUORUM_UNAVAILABLE'].includes(error.code);
 }
 
 function isExcess(error: unknown): boolean {

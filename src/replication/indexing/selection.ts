@@ -47,6 +47,8 @@ export interface Selection {
   readonly exact?: Bounds;
   /** Set for a word index: the start of every selected word. */
   readonly wordStart?: string;
+  /** True if it selects all words with that start, of which one text can have thousands. */
+  readonly isWordPrefix?: boolean;
 }
 
 type Bounds = Pick<Selection, 'from' | 'to'>;
@@ -56,7 +58,11 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
   const selection = selectRange(index, conditions);
   if (!index.wordFields) return selection;
   const { equal: [word = '""'] = [], prefix } = conditions;
-  return { ...selection, wordStart: prefix ?? String(JSON.parse(word)) };
+  return {
+    ...selection,
+    wordStart: prefix ?? String(JSON.parse(word)),
+    isWordPrefix: prefix !== undefined,
+  };
 }
 
 function selectRange(index: IndexDefinition, conditions: Conditions): Selection {

@@ -179,6 +179,8 @@ export interface ScanRequest extends Trimming {
    * positions (see `positionOf`). Rejects with `IndexNotReadyError` unless the index is ready.
    */
   readonly index?: string | undefined;
+  /** Leaves out the entries that would only repeat a cell. Requires `index`. */
+  readonly distinct?: DistinctScan | undefined;
   /** Inclusive lower bound. Default: the first key. */
   readonly from?: string | undefined;
   /** Exclusive upper bound. Default: none. */
@@ -198,7 +200,19 @@ export interface ScanRequest extends Trimming {
   readonly shared?: SharedPages | undefined;
 }
 
-/** One scan, or several of one index with the same direction and epoch. */
+/**
+ * Lists a cell with one version and no intent only under its lowest term with the prefix, even if that is outside the
+ * bounds. Any other cell is listed at its first entry in the window. The last entry of a full window is always listed,
+ * so that the scan advances.
+ */
+export interface DistinctScan {
+  /** The start of every term within the bounds. */
+  readonly prefix: string;
+  /** The most entries to pass. A replica may end the window sooner if their cells are large. */
+  readonly window: number;
+}
+
+/** One scan, or several of one index with the same direction and epoch. Either all are `distinct` or none is. */
 export type SimilarScans = readonly [ScanRequest, ...ScanRequest[]];
 
 /**
@@ -224,6 +238,8 @@ export interface ScanPage {
   readonly cells: readonly { readonly key: string; readonly stored: StoredCell }[];
   /** True if the range has no more cells. A short page does not imply this, since it may have hit the byte limit. */
   readonly exhausted: boolean;
+  /** Set if the page reaches the end of a full window. See `DistinctScan`. */
+  readonly endsWindow?: true;
   readonly sum?: PageDigest;
   /** Set if the scanned index has an overflow entry, whatever the bounds. See `overflowPrefixes`. */
   readonly hasOverflow?: true;

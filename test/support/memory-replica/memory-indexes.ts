@@ -1,6 +1,6 @@
 import { digestOf, storedBytes } from '../../../src/replication/causality/cell-codec.ts';
 import { emptyCatalog, type IndexCatalog } from '../../../src/replication/indexing/definition.ts';
-import { isOverflowTerm, positionOf } from '../../../src/replication/indexing/terms.ts';
+import { isOverflowTerm, keyAt, positionOf } from '../../../src/replication/indexing/terms.ts';
 import { compareKeys } from '../../../src/replication/placement/key-order.ts';
 import { refName } from '../../../src/replication/replica/cell-ref.ts';
 import type {
@@ -10,8 +10,13 @@ import type {
   TermPage,
   TermPageRequest,
 } from '../../../src/replication/replica/index-store.ts';
-import type { ScanPage, ScanRequest } from '../../../src/replication/replica/replica.ts';
-import { isInBounds, rowsInRange, toPage, type MemoryRow } from './memory-rows.ts';
+import type {
+  DistinctScan,
+  ScanPage,
+  ScanRequest,
+} from '../../../src/replication/replica/replica.ts';
+import { committedView } from '../../../src/replication/transactions/committed-view.ts';
+import { isInBounds, rowsInRange, toPage, toPageDigest, type MemoryRow } from './memory-rows.ts';
 
 const noIndexes: IndexState = { catalog: emptyCatalog, ready: [], backfill: undefined };
 
@@ -72,7 +77,10 @@ export class MemoryIndexes {
 
   page(request: ScanRequest & { readonly index: string }): ScanPage {
     const { tenant, storageName, index: id } = request;
-    const page = toPage(this.entries(request), request);
+    const entries = this.entries(request);
+    const page = request.distinct
+      ? toDistinctPage(entries, request, request.distinct)
+      : toPage(entries, request);
     const hasOverflow = this.#rows
       .values()
       .some(
@@ -116,6 +124,28 @@ export class MemoryIndexes {
   #listed({ tenant, storageName }: StoredKeyspace): readonly MemoryRow[] {
     return rowsInRange(this.#rows.values(), { tenant, storageName, reverse: false });
   }
+}
+
+function toDistinctPage(
+  entries: readonly MemoryRow[],
+  request: ScanRequest,
+  { prefix, window }: DistinctScan,
+): ScanPage {
+  const places = new Map<string, string>();
+  const placeOf = ({ ref, cell, terms = [] }: MemoryRow): string => {
+    if (cell.siblings.length > 1 || committedView(cell) !== cell) return ref.key;
+    const [lowest = ''] = terms.filter((term) => term.startsWith(prefix)).sort(compareKeys);
+    return positionOf(lowest, keyAt(ref.key));
+  };
+  const listed = entries.slice(0, window).filter((entry, at) => {
+    const key = keyAt(entry.ref.key);
+    if (!places.has(key)) places.set(key, placeOf(entry));
+    return places.get(key) === entry.ref.key || at === window - 1;
+  });
+  const page = toPage(listed, request);
+  if (entries.length < window || page.cells.length < listed.length) return page;
+  const ended = { cells: page.cells, exhausted: false, endsWindow: true } as const;
+  return request.summed ? { ...ended, sum: toPageDigest(ended) } : ended;
 }
 
 function bytesWithTerms({ cell, terms = [] }: MemoryRow): number {

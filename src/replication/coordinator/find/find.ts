@@ -30,6 +30,8 @@ import { detached } from '../../../base/runtime/detached.ts';
 
 /** The speeds of parsing a value, and of splitting a text into words, which can take a second for one page. */
 const [parsedCharsPerMs, splitCharsPerMs] = [200_000, 5_000];
+/** The entries that one statement passes for the prefix of a word, and how many skipped keys they count as. */
+const wordWindow = { entries: 4_000, cost: 500 } as const;
 
 export interface FindOptions extends PageQuery, OverflowQuery {
   /** Only keys with this prefix can match. The replicas list others too, which are passed without being read. */
@@ -73,9 +75,10 @@ export interface FoundPage {
  * many overflow entries.
  */
 export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
-  const { plan, calls, known } = options;
+  const { plan, calls, known, selection } = options;
   const read = async (current: PlacedRange): Promise<FoundPage> => {
-    if (!calls || known || current.groups.length > 1) return merge(deps, current, options);
+    if (!calls || known || selection.isWordPrefix || current.groups.length > 1)
+      return merge(deps, current, options);
     const query = { ...options, pages: new SharedPages({ areCopies: true }) };
     const first = await calls.firstPage(deps, current, query);
     return (first && (await asResult(deps, current, first, query))) ?? merge(deps, current, query);
@@ -118,7 +121,10 @@ function merge(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<F
   const { plan, selection, merges, bounds, calls, witnesses } = options;
   const scannerOf = (replica: Replica): Scanner =>
     withOverflow(calls?.scannerOf(replica) ?? replica, { selection, merges, clock: deps.clock });
-  const scan = { ...placed, ...bounds, index: selection.index.id, scannerOf };
+  const distinct = selection.isWordPrefix
+    ? { prefix: selection.from, window: wordWindow.entries }
+    : undefined;
+  const scan = { ...placed, ...bounds, index: selection.index.id, distinct, scannerOf };
   return new IndexMerge(deps, new RangeQuorum(scan, plan).confineTo(witnesses), options).page();
 }
 
@@ -205,7 +211,8 @@ class IndexMerge {
       const frontier = this.#frontier();
       const isCaughtUp = frontier === undefined || (await this.#decideUpTo(frontier));
       if (this.#fill.hasOverflowed || (isCaughtUp && frontier === END)) return this.#finish();
-      if (shouldEndEarly(plan, clock, this.#skipped)) return this.#finish(this.#decidedUpTo);
+      if (shouldEndEarly(plan, clock, this.#skipped + this.#windowCost))
+        return this.#finish(this.#decidedUpTo);
       // Responses may have arrived while candidates were being read.
       if (!isCaughtUp || frontier !== this.#frontier()) continue;
       const verdict = await this.#fetcher.advance(this.#position);
@@ -218,13 +225,30 @@ class IndexMerge {
     return { decidedUpTo: this.#decidedUpTo, passed: this.#passed, found, bytes };
   }
 
+  /** The entries that the replicas leave out take time too. */
+  get #windowCost(): number {
+    if (!this.#quorum.placed.distinct || this.#decidedUpTo === undefined) return 0;
+    return wordWindow.cost * Math.max(...this.#fetcher.sources.map((one) => one.receivedPages));
+  }
+
+  /** A distinct scan does not repeat a key, so a late response counts even where the page has passed it. */
+  #listedUpTo(frontier: ScanMark): readonly string[] {
+    const { sources } = this.#fetcher;
+    if (!this.#quorum.placed.distinct)
+      return this.#order.between(sources, this.#decidedUpTo, frontier);
+    const isNew = (key: string) =>
+      key.startsWith(this.#options.keyPrefix) && !this.#evaluated.has(key);
+    return this.#order
+      .between(sources, undefined, frontier)
+      .filter((at) => this.#order.isBeyond(at, this.#decidedUpTo) || isNew(keyAt(at)));
+  }
+
   #frontier(): ScanMark | undefined {
     return frontierOf(this.#fetcher.sources, this.#quorum.conditions, this.#order);
   }
 
   /** Decides one batch of positions. Returns true if every position up to the frontier is now decided. */
   async #decideUpTo(frontier: ScanMark): Promise<boolean> {
-    const { sources } = this.#fetcher;
     // Until candidates turn out not to match, read no more of them than the page can hold.
     const wanted = Math.max(this.#options.limit + 1, this.#passed);
     const agreed = this.#passed === 0 ? this.#candidates.agreedFirstPage(wanted) : undefined;
@@ -235,7 +259,7 @@ class IndexMerge {
       this.#advanceTo(frontier);
       return true;
     }
-    const listed = this.#order.between(sources, this.#decidedUpTo, frontier);
+    const listed = this.#listedUpTo(frontier);
     const batch = listed.slice(0, Math.min(wanted, decideBatchSize));
     const isCaughtUp = batch.length === listed.length;
     const mark = isCaughtUp ? frontier : (batch.at(-1) ?? frontier);

@@ -35,8 +35,10 @@ export class SharedCalls {
 
   /** Returns the scanner for a query with its own quorum. The calls that start together are sent as one. */
   scannerOf(replica: Replica): Scanner {
-    const nameOf = ({ reverse, epoch }: ScanRequest, { deadlineMs }: CallOptions): string =>
-      `${reverse} ${epoch} ${deadlineMs} ${replica.id}`;
+    const nameOf = (
+      { reverse, epoch, distinct }: ScanRequest,
+      { deadlineMs }: CallOptions,
+    ): string => `${reverse} ${epoch} ${!distinct} ${deadlineMs} ${replica.id}`;
     return {
       scan: (request, options) =>
         this.#pages.add(nameOf(request, options), request, (all) => replica.scanMany(all, options)),

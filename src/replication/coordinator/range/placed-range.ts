@@ -1,7 +1,7 @@
 import type { Convergence } from '../../causality/convergence.ts';
 import type { KeyBounds } from '../../placement/key-bounds.ts';
 import type { Placement } from '../../placement/placement.ts';
-import type { Replica } from '../../replica/replica.ts';
+import type { DistinctScan, Replica } from '../../replica/replica.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import type { RegionQuorums } from '../region-quorum.ts';
 
@@ -15,6 +15,7 @@ export interface PlacedRange extends KeyBounds {
   readonly storageName: string;
   /** The ID of the index to scan instead of the keys. The bounds are then positions. */
   readonly index?: string;
+  readonly distinct?: DistinctScan | undefined;
   /** Wraps the scans of each replica. */
   readonly scannerOf?: (replica: Replica) => Scanner;
   readonly convergence: Convergence;

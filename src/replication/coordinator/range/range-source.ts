@@ -48,7 +48,7 @@ interface SourceOptions extends Trimming {
   readonly shared: SharedPages;
 }
 
-interface ScanBounds extends KeyBounds, Pick<PlacedRange, 'scannerOf'> {
+interface ScanBounds extends KeyBounds, Pick<PlacedRange, 'scannerOf' | 'distinct'> {
   readonly tenant: string;
   readonly storageName: string;
   readonly epoch: number;
@@ -216,7 +216,7 @@ export class RangeSource {
   }
 
   #requestFrom(position: string | undefined, args: FetchOptions): ScanRequest {
-    const { tenant, storageName, epoch, index, from, to } = this.#bounds;
+    const { tenant, storageName, epoch, index, distinct, from, to } = this.#bounds;
     const { limit, bytes, summed = false } = args;
     const reverse = this.#reverse;
     return {
@@ -224,6 +224,7 @@ export class RangeSource {
       storageName,
       epoch,
       index,
+      distinct,
       from: reverse || position === undefined ? from : keyAfter(position),
       to: reverse ? (position ?? to) : to,
       reverse,

@@ -82,9 +82,9 @@ export class SizeEstimator {
 /** Reports whether the byte limit ended the page. */
 export function isCutShort(
   { limit }: Pick<ScanRequest, 'limit'>,
-  { cells, exhausted }: ScanPage,
+  { cells, exhausted, endsWindow }: ScanPage,
 ): boolean {
-  return !exhausted && cells.length < limit;
+  return !exhausted && !endsWindow && cells.length < limit;
 }
 
 function keyspaceId({ tenant, storageName }: Keyspace): string {

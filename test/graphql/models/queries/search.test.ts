@@ -1,6 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { partitionPrefix } from '../../../../src/data/models/partition.ts';
 import { adviseIndex, planQuery } from '../../../../src/data/queries/plan.ts';
+import { ReplicaError } from '../../../../src/replication/replica/replica.ts';
+import { withOverrides } from '../../../simulation/controls/stores.ts';
 import { and, eq, not, or, related } from '../../../queries/filters.ts';
 import { admin, compile, user } from '../support.ts';
 import { callOf, idsOf, numbered, toQuery, withRunner } from './runner-support.ts';
@@ -144,3 +146,73 @@ test('a search in a relation starts from the word index, and works without it', 
       }`,
     },
   ));
+
+/** Passes every scan of an index, and the function that sends it, to `intercept`. */
+function intercepting(intercept) {
+  const link = (inner) => {
+    const wrap = (name) => (request, options) => {
+      const send = (changes) =>
+        inner[name](changes ? { ...request, ...changes } : request, options);
+      return [request].flat()[0].index ? intercept(send, options) : send();
+    };
+    const names = ['scan', 'scanMany', 'pageDigest', 'pageDigests'];
+    return withOverrides(inner, Object.fromEntries(names.map((name) => [name, wrap(name)])));
+  };
+  return { schema, cluster: { link } };
+}
+
+test('a prefix transfers a record a few times, however many of its words have it', () => {
+  const title = Array.from({ length: 1_000 }, (_, n) => `con${n}`).join(' ');
+  let [bytes, changes] = [0];
+  return withRunner(
+    async (world) => {
+      await world.fill(
+        'Task',
+        numbered(10, (n) => ({ owner: 'bob', title: n < 9 ? title : 'conzz' })),
+      );
+      const copiesFor = async (text, size) => {
+        bytes = 0;
+        const query = { filter: search(text) };
+        expect(await world.walk(query, size)).toEqual(await world.walk({}, size));
+        return bytes / (9 * title.length);
+      };
+      for (const size of [20, -20]) expect(await copiesFor('con', size)).toBeLessThan(5);
+      // The control: ordinary scans.
+      changes = { distinct: undefined };
+      await world.fill('Task', [['z', { owner: 'bob', title: 'con' }]]);
+      expect(await copiesFor('con', 20)).toBeGreaterThan(100);
+    },
+    intercepting(async (send) => {
+      const reply = await send(changes);
+      for (const { stored } of [reply].flat().flatMap(({ cells = [] }) => cells))
+        bytes += stored.cell.siblings[0].value.length;
+      return reply;
+    }),
+  );
+});
+
+test.each([
+  ['REFUSED', {}],
+  ['TIMEOUT', {}],
+  ['TIMEOUT', { timeoutMs: 2_000 }],
+])('the ordinary plan answers if the words get %s, with %j', (fault, options) => {
+  let clock;
+  return withRunner(
+    async (world) => {
+      await world.fill('Task', numbered(120, task));
+      ({ clock } = world.services);
+      const filter = search('rar');
+      const startMs = clock.monotonicMs();
+      const [page] = await world
+        .runner()
+        .pages([toQuery({ filter })], { first: 10 }, { ...callOf(), options });
+      expect(idsOf(page)).toEqual(['t00007', 't00107']);
+      expect(clock.monotonicMs() - startMs).toBeLessThan(options.timeoutMs ?? Infinity);
+    },
+    intercepting(async (send, { deadlineMs }) => {
+      if (!clock) return send();
+      if (fault === 'TIMEOUT') await clock.sleep(deadlineMs - clock.monotonicMs());
+      throw new ReplicaError(fault, 'the scan failed', false);
+    }),
+  );
+});

@@ -28,20 +28,23 @@ const maxPageBytes = 67_108_864;
 /** Only index scans return these columns. */
 const readyColumn = 5;
 const overflowColumn = 6;
+const windowColumn = 7;
 
 interface ScanVariant {
   readonly reverse: boolean;
   readonly bounded: boolean;
   readonly indexed: boolean;
+  readonly distinct: boolean;
   readonly isSmall: boolean;
 }
 
-const variants: readonly ScanVariant[] = Array.from({ length: 12 }, (_, bits) => {
+const variants: readonly ScanVariant[] = Array.from({ length: 16 }, (_, bits) => {
   return {
     reverse: (bits & 1) > 0,
     isSmall: (bits & 2) > 0,
     bounded: bits >= 4,
     indexed: bits >= 8,
+    distinct: bits >= 12,
   };
 });
 const pageKinds = new Map(variants.map((variant) => [nameOf(variant), createPageKind(variant)]));
@@ -54,7 +57,9 @@ type ScanKind<Reply> = CallKind<SimilarScans, readonly Reply[]>;
 
 /** Returns the call kind for scans. Kinds are cached, because only calls with the same kind object are batched. */
 export function scanKind(scans: SimilarScans): ScanKind<ScanPage> {
-  const isSmall = scans.every(({ expected = Infinity }) => expected <= smallPage.chars);
+  const isSmall = scans.every(
+    ({ expected = Infinity, distinct }) => !distinct && expected <= smallPage.chars,
+  );
   const variant = variantOf(scans[0], isSmall);
   return pageKinds.get(nameOf(variant)) ?? createPageKind(variant);
 }
@@ -65,16 +70,22 @@ export function pageDigestKind(scans: SimilarScans): ScanKind<PageDigest> {
 }
 
 function rowCountOf(scans: SimilarScans): number {
-  return scans.reduce((rows, { limit }) => rows + limit, 0);
+  return scans.reduce((rows, { limit, distinct }) => rows + (distinct?.window ?? limit), 0);
 }
 
-function variantOf({ reverse, to, index }: ScanRequest, isSmall: boolean): ScanVariant {
+function variantOf({ reverse, to, index, distinct }: ScanRequest, isSmall: boolean): ScanVariant {
   const indexed = index !== undefined;
-  return { reverse, bounded: indexed || to !== undefined, indexed, isSmall };
+  return {
+    reverse,
+    bounded: indexed || to !== undefined,
+    indexed,
+    distinct: distinct !== undefined,
+    isSmall,
+  };
 }
 
-function nameOf({ reverse, bounded, indexed, isSmall }: ScanVariant): string {
-  return `${reverse}/${bounded}/${indexed}/${isSmall}`;
+function nameOf({ reverse, bounded, indexed, distinct, isSmall }: ScanVariant): string {
+  return `${reverse}/${bounded}/${indexed}/${distinct}/${isSmall}`;
 }
 
 function createPageKind(variant: ScanVariant): ScanKind<ScanPage> {
@@ -101,8 +112,10 @@ function createPageKind(variant: ScanVariant): ScanKind<ScanPage> {
     replies: byPage((row, scan) => {
       const [, , found, text, sum] = row as PageRow<string>;
       const cells = parsePage(text, scan.shared);
-      const exhausted = found < scan.limit && cells.length === found;
-      return scan.summed ? { cells, exhausted, sum: { sum, exhausted } } : { cells, exhausted };
+      const endsWindow = row[windowColumn] === true && cells.length === found;
+      const exhausted = found < scan.limit && cells.length === found && !endsWindow;
+      const page = endsWindow ? { cells, exhausted, endsWindow } : { cells, exhausted };
+      return scan.summed ? { ...page, sum: { sum, exhausted } } : page;
     }),
   };
 }
@@ -115,7 +128,7 @@ function createDigestKind(variant: ScanVariant): ScanKind<PageDigest> {
     values: (calls) => boundColumns(calls, variant),
     replies: byPage((row, { limit }) => {
       const [, , found, isTruncated, sum] = row as PageRow<boolean>;
-      return { sum, exhausted: found < limit && !isTruncated };
+      return { sum, exhausted: found < limit && !isTruncated && row[windowColumn] !== true };
     }),
   };
 }
@@ -159,7 +172,7 @@ function scanDefaults(name: string, { isSmall }: ScanVariant) {
 
 function boundColumns(
   calls: readonly SimilarScans[],
-  { bounded, indexed }: ScanVariant,
+  { bounded, indexed, distinct }: ScanVariant,
 ): readonly unknown[] {
   const scans = calls.flat();
   const bounds = indexed ? scans.map(withinIndex) : scans;
@@ -173,7 +186,16 @@ function boundColumns(
   if (bounded) columns.push(bounds.map(({ to }) => to));
   if (!indexed) return columns;
   const areFirst = calls.flatMap((call) => call.map((_, at) => at === 0));
-  return [...columns, scans.map(({ index }) => index), areFirst];
+  columns.push(
+    scans.map(({ index }) => index),
+    areFirst,
+  );
+  if (distinct)
+    columns.push(
+      scans.map((one) => one.distinct?.prefix),
+      scans.map((one) => one.distinct?.window),
+    );
+  return columns;
 }
 
 /** Narrows the bounds to the index's positions, which start with its ID and then "!" or ":". */

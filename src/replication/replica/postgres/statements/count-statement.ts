@@ -2,6 +2,7 @@ import { indexLimits } from '../../../indexing/definition.ts';
 import { countLimits } from '../../row-counter.ts';
 import { batchInput, type Columns } from './batch-input.ts';
 import { keyspaceColumn } from './digest-statements.ts';
+import { versionBreak } from './scan-statements.ts';
 import { responder, type Statement } from './statements.ts';
 
 export interface CountShape {
@@ -56,7 +57,6 @@ const input = `(select n, ${[...Object.keys(scalars), ...parsedLists].join(', ')
  * so each condition is such that a further match can only keep a row from being plain.
  */
 const has = (marker: string): string => `strpos(body, '${marker}') > 0`;
-const versionBreak = '},{"header":';
 const eachTerm = `(select unnest(string_to_array(terms, E'\\x01')) as term) as split`;
 
 /** True if `marker` is always followed by the SQL text `rest`. */

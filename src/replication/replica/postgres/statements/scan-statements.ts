@@ -5,6 +5,10 @@ import { responder, type Statement, trimmedOutcomes } from './statements.ts';
 
 /** Separates the rows of a page. See `scanCells`. */
 export const rowSeparator = '\u001e';
+/** Separates the versions in `siblings`. A value can contain it too. */
+export const versionBreak = '},{"header":';
+/** A window ends once its cells and their terms have this size, because they may have to be fetched from TOAST. */
+const maxWindowBytes = 16_777_216;
 
 /** Each combination has its own statement, so that each gets an index plan. */
 interface ScanShape {
@@ -12,6 +16,8 @@ interface ScanShape {
   readonly bounded: boolean;
   /** Scans index entries instead of keys. Requires `bounded`. */
   readonly indexed?: boolean;
+  /** See `DistinctScan`. Requires `indexed`. */
+  readonly distinct?: boolean;
 }
 
 /**
@@ -32,7 +38,7 @@ export function scanCells(shape: ScanShape): Statement {
     select i.n, ${responder}, p.found, p.page, p.sum${indexState(shape)}
     from ${input(shape, { summed: 'bool', trims: 'bool' })}
     cross join lateral (
-      select count(*)::int as found, ${page} as page, ${digestSql('i.summed')} as sum
+      select count(*)::int as found, ${page} as page, ${digestSql('i.summed')} as sum${windowState(shape)}
       from (select s.*, sum(own) over (order by ${orderOf(shape)} rows unbounded preceding) as bytes from ${rowsSql(shape)}) c
     ) p`,
   };
@@ -49,7 +55,7 @@ export function digestCells(shape: ScanShape): Statement {
     select i.n, ${responder}, p.found, p.found > 1 and p.bytes > i.room, p.sum${indexState(shape)}
     from ${input(shape)}
     cross join lateral (
-      select count(*)::int as found, sum(own) as bytes, ${digestSql('true')} as sum
+      select count(*)::int as found, sum(own) as bytes, ${digestSql('true')} as sum${windowState(shape)}
       from ${rowsSql(shape)}
     ) p`,
   };
@@ -95,14 +101,52 @@ const entriesSql = `
             and substr(e.position, length(i.index) + 1, 1) in (':', '!')`;
 
 /**
- * Adds two last columns to the first page of each call, from the same snapshot as the entries: whether the index is
- * ready, and has overflow entries.
+ * Selects the entries of a `DistinctScan`. The window is read from the index alone. Cells are then looked up in order,
+ * and only until the page is full. `terms` is sorted, so the first term with the prefix is the lowest.
  */
-function indexState({ indexed }: ScanShape): string {
+function distinctEntriesSql(order: string): string {
+  const entries = `
+          select position as key, substr(position, strpos(position, E'\\x01') + 1) as id from index_entries
+          where tenant = i.tenant and keyspace = i.keyspace and position >= i.low and position < i.high
+          order by ${order} limit 2 * i.span`;
+  // A damaged index can have an entry without a cell. As the last one, it would make the range seem exhausted.
+  const window = `
+          select * from (select *, row_number() over (order by ${order} rows unbounded preceding) >= i.span as is_last from (${entries}) e) e
+          where not is_last or (select true from cells c where c.tenant = i.tenant and c.keyspace = i.keyspace and c.key = e.id)
+          order by ${order} limit i.span`;
+  const marked = `
+          select *, key = first_value(key) over same as is_first, key = min(key) over same as is_lowest
+          from (${window}) w
+          window same as (partition by id order by ${order} rows between unbounded preceding and unbounded following)`;
+  const loaded = `
+          select e.*, c.*, sum(size) over (order by ${order} rows unbounded preceding) as passed
+          from (select * from (${marked}) m where is_first or is_lowest or is_last order by ${order} offset 0) e
+          cross join lateral (
+            select ${cellColumns}, terms, octet_length(siblings) + coalesce(octet_length(terms), 0) as size from cells c
+            where c.tenant = i.tenant and c.keyspace = i.keyspace and c.key = e.id offset 0
+          ) c`;
+  const isEnd = `is_last or passed >= ${maxWindowBytes}`;
+  const lowestTerm = `i.prefix || split_part(split_part(E'\\x01' || terms, E'\\x01' || i.prefix, 2), E'\\x01', 1)`;
+  return `
+          select *, ${isEnd} as is_end from (${loaded}) l
+          where case when passed - size >= ${maxWindowBytes} then false when ${isEnd} then true
+            when intent is not null or strpos(siblings, '${versionBreak}') > 0 then is_first
+            else is_lowest and split_part(key, E'\\x01', 1) = ${lowestTerm} end`;
+}
+
+function windowState({ distinct }: ScanShape): string {
+  return distinct ? ', bool_or(is_end) as ends_window' : '';
+}
+
+/**
+ * Adds two columns to the first page of each call, from the same snapshot as the entries: whether the index is
+ * ready, and has overflow entries. A distinct scan has a third on every page.
+ */
+function indexState({ indexed, distinct }: ScanShape): string {
   if (!indexed) return '';
   return `,
       case when i.is_first then coalesce((select i.index = any (k.ready) from index_catalogs k where k.tenant = i.tenant and k.keyspace = i.keyspace), false) end,
-      case when i.is_first then coalesce(${overflowPrefixes.map(hasEntrySql).join(', ')}, false) end`;
+      case when i.is_first then coalesce(${overflowPrefixes.map(hasEntrySql).join(', ')}, false) end${distinct ? ', p.ends_window' : ''}`;
 }
 
 /** The order keeps the planner on the primary key, as in `rowsSql`. */
@@ -112,21 +156,23 @@ function hasEntrySql(reasonPrefix: string): string {
         and e.position >= ${start} and e.position < ${start} || '~' order by e.position limit 1)`;
 }
 
-function rowsSql({ reverse, bounded, indexed }: ScanShape): string {
+function rowsSql({ reverse, bounded, indexed, distinct }: ScanShape): string {
   const order = orderOf({ reverse });
   const keysSql = `
           select key, ${cellColumns}
           from cells where ${listed} and key >= i.low ${bounded ? 'and key < i.high' : ''} and digest <> 0
           order by ${keyspaceColumn} ${reverse ? 'desc' : 'asc'}, ${order}`;
-  return `(${indexed ? `${entriesSql} order by ${order}` : keysSql} limit i.most) s`;
+  const entries = distinct ? distinctEntriesSql(order) : entriesSql;
+  return `(${indexed ? `${entries} order by ${order}` : keysSql} limit i.most) s`;
 }
 
 /** Optional columns come last, so that both statements share the other parameter numbers. */
-function input({ bounded, indexed }: ScanShape, extraColumns?: Columns): string {
+function input({ bounded, indexed, distinct }: ScanShape, extraColumns?: Columns): string {
   return `replica r cross join ${batchInput({
     ...{ tenant: 'text', keyspace: 'text', low: 'text', most: 'int4', room: 'int8' },
     ...(bounded && { high: 'text' }),
     ...(indexed && { index: 'text', is_first: 'bool' }),
+    ...(distinct && { prefix: 'text', span: 'int4' }),
     ...extraColumns,
   })}`;
 }
@@ -135,6 +181,6 @@ function orderOf({ reverse }: Pick<ScanShape, 'reverse'>): string {
   return `key ${reverse ? 'desc' : 'asc'}`;
 }
 
-function nameOf({ reverse, bounded, indexed }: ScanShape): string {
-  return `${reverse ? 'down' : 'up'}${bounded ? '_to' : ''}${indexed ? '_indexed' : ''}`;
+function nameOf({ reverse, bounded, indexed, distinct }: ScanShape): string {
+  return `${reverse ? 'down' : 'up'}${bounded ? '_to' : ''}${indexed ? '_indexed' : ''}${distinct ? '_distinct' : ''}`;
 }
