@@ -608,6 +608,39 @@ describe('indexes in Postgres only', () => {
   });
   afterEach(() => session.end());
 
+  test.each([
+    [
+      'retire',
+      (key, digest) => replica.retire({ ref: ref(key), digest, hasExpired: false }, inTime()),
+    ],
+    [
+      'collect',
+      (key, digest) => replica.collect(ref(key), digest, { ...inTime(), isHandedOver: true }),
+    ],
+  ])('%s spreads rows with many entries over several statements', async (_, remove) => {
+    await build();
+    const terms = Array.from({ length: 220 }, (__, n) => `1:${n}`.padEnd(500, 'x'));
+    const rows = [];
+    for (const key of 'abcdefgh')
+      rows.push([key, digestOf(await put(key, termsAt(1, ...terms), { value: null }))]);
+    expect(await Promise.all(rows.map((row) => remove(...row)))).not.toContain(false);
+    expect(await count()).toBe(0);
+    const sql =
+      'select count(*)::int as size from cells where keyspace = $1 group by xmin::text order by 1 desc';
+    expect((await session.query(sql, [keyspace.storageName])).rows[0].size).toBeLessThanOrEqual(2);
+  });
+
+  test('an entry without a cell does not end a distinct scan', async () => {
+    await build();
+    await put('a', termsAt(1, '1:c1', '1:c3'));
+    await session.query("insert into index_entries values ('t', $1, $2)", [
+      keyspace.storageName,
+      positionOf('1:c2', 'lost'),
+    ]);
+    const request = { from: '1:c', to: '1:d', distinct: { prefix: '1:c', window: 2 } };
+    expect(await entries(request)).toEqual(['1:c1 a', '1:c3 a']);
+  });
+
   const sql = (text) => cluster.query('replica-1', text, [keyspace.storageName]);
   /** Runs a statement in a transaction that stays open. */
   async function hold(text) {

@@ -62,6 +62,7 @@ const hints = hintKinds(clock);
 const indexed = { tenant: 't', storageName: 'indexed' };
 const withTerms = { ref: { ...ref, ...indexed }, terms: { version: 1, terms: ['1:new'] } };
 const entryPage = { ...page, ...indexed, index: '1', from: '1:3' };
+const wordPage = { ...entryPage, distinct: { prefix: '1:', window: 10 } };
 const backfilled = { ...indexed, version: 1, after: '', scanned: 1 };
 const termsFrom = (groupAfter) => ({
   indexes: ['1'],
@@ -95,6 +96,8 @@ const calls = {
   'index scan': [scanKind([entryPage]), [entryPage]],
   'reverse index scan': [scanKind([{ ...entryPage, reverse: true }]), [entryPage]],
   'index sum': [pageDigestKind([entryPage]), [entryPage]],
+  'distinct scan': [scanKind([wordPage]), [wordPage]],
+  'reverse distinct sum': [pageDigestKind([{ ...wordPage, reverse: true }]), [wordPage]],
   listIntents: [intentsKind({ limit: 1_000 })],
   'listIntents after a key': [intentsKind({ after: ref, limit: 1_000 })],
   readIndexes: [indexes.readIndexesKind(indexed)],

@@ -48,6 +48,19 @@ export async function runSearch<Result extends object>(
   const contest: Contest = { ...search, turns: new Turns(), unavailable: [] };
   const contenders = contendersFor(contest, await headStartOf(search, scope));
   const outcome: { winner?: Contender; results?: readonly Result[]; error?: unknown } = {};
+  const fail = (error: unknown, isWord: boolean): void => {
+    if (isWord && isOutage(error)) {
+      // The other words would wait for the same replicas.
+      for (const index of new Set(search.terms.map((term) => term.index)))
+        contest.unavailable.push({ model: search.model.name, index });
+      outcome.error = error;
+      return;
+    }
+    if (!isExcess(error)) contest.turns.end();
+    if (!(error instanceof StoreError)) throw error;
+    if (!isExcess(error)) outcome.error = error;
+    else if (!isWord) outcome.error ??= error;
+  };
   const run = async (contender: Contender): Promise<void> => {
     if (!(await contender.start())) return;
     const isWord = contender.wordRank !== undefined;
@@ -61,18 +74,7 @@ export async function runSearch<Result extends object>(
         Object.assign(outcome, { winner: contender, results });
       if (!isShort) contest.turns.end();
     } catch (error) {
-      if (error === withdrawal) return;
-      if (isWord && isOutage(error)) {
-        // The other words would wait for the same replicas.
-        for (const index of new Set(search.terms.map((term) => term.index)))
-          contest.unavailable.push({ model: search.model.name, index });
-        outcome.error = error;
-        return;
-      }
-      if (!isExcess(error)) contest.turns.end();
-      if (!(error instanceof StoreError)) throw error;
-      if (!isExcess(error)) outcome.error = error;
-      else if (!isWord) outcome.error ??= error;
+      if (error !== withdrawal) fail(error, isWord);
     } finally {
       contest.turns.pass();
     }

@@ -13,6 +13,7 @@ import type {
   RepairProgress,
 } from '../digest-source.ts';
 import {
+  NeverSentError,
   ReplicaError,
   StaleTopologyError,
   type CallOptions,
@@ -85,6 +86,7 @@ export class PostgresReplica implements Replica {
   readonly #acceptKinds: Record<'plain' | 'indexed', ReturnType<typeof acceptKind>>;
   readonly #insertKinds: Record<'plain' | 'indexed', ReturnType<typeof insertKind>>;
   readonly #hintKinds: ReturnType<typeof hintKinds>;
+  readonly #clock: Clock;
   readonly #collectKind: ReturnType<typeof digestCalls.collectKind>;
   readonly #trimKind: ReturnType<typeof digestCalls.trimKind>;
   readonly #retireKind: ReturnType<typeof retireKind>;
@@ -114,6 +116,7 @@ export class PostgresReplica implements Replica {
       indexed: insertKind(options.clock, true),
     };
     this.#hintKinds = hintKinds(options.clock);
+    this.#clock = options.clock;
     this.#collectKind = digestCalls.collectKind(options.clock);
     this.#trimKind = digestCalls.trimKind(options.clock);
     this.#retireKind = retireKind(options.clock);
@@ -258,7 +261,18 @@ export class PostgresReplica implements Replica {
   collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
     const { deadlineMs, isHandedOver } = options;
     const call = { ref, expected, deadlineMs, isHandedOver: isHandedOver === true };
-    return this.#writes.call(this.#collectKind, call, deadlineMs);
+    return this.#untilDone(deadlineMs, () =>
+      this.#writes.call(this.#collectKind, call, deadlineMs),
+    );
+  }
+
+  /** Repeats a postponed call for half of its time. A timeout in flight would count against the replica. */
+  async #untilDone(deadlineMs: number, send: () => Promise<boolean | null>): Promise<boolean> {
+    const untilMs = (this.#clock.monotonicMs() + deadlineMs) / 2;
+    let isDone = await send();
+    while (isDone === null && this.#clock.monotonicMs() < untilMs) isDone = await send();
+    if (isDone === null) throw Object.assign(new NeverSentError(), { isInconclusive: true });
+    return isDone;
   }
 
   trimRecords: Replica['trimRecords'] = (ref, request, { deadlineMs }) =>
@@ -268,7 +282,9 @@ export class PostgresReplica implements Replica {
     this.#reads.call(deadCellsKind(request), undefined, deadlineMs);
 
   retire: Replica['retire'] = (dead, { deadlineMs }) =>
-    this.#writes.call(this.#retireKind, { ref: dead.ref, dead, deadlineMs }, deadlineMs);
+    this.#untilDone(deadlineMs, () =>
+      this.#writes.call(this.#retireKind, { ref: dead.ref, dead, deadlineMs }, deadlineMs),
+    );
 
   listIntents: Replica['listIntents'] = (request, { deadlineMs }) =>
     this.#reads.call(intentsKind(request), undefined, deadlineMs);

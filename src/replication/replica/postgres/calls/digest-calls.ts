@@ -196,7 +196,8 @@ export interface CollectCall extends CellCall {
   readonly isHandedOver: boolean;
 }
 
-export function collectKind(clock: Clock): CallKind<CollectCall, boolean> {
+/** The reply is null if the call was postponed. See `postponedCalls`. */
+export function collectKind(clock: Clock): CallKind<CollectCall, boolean | null> {
   return {
     name: 'collect',
     statement: collectCells,
@@ -212,7 +213,7 @@ export function collectKind(clock: Clock): CallKind<CollectCall, boolean> {
       calls.map(({ isHandedOver }) => isHandedOver),
       oldestEpochOf(calls),
     ],
-    replies: byPosition((row) => rejectionOf(row) ?? row?.[1] === true),
+    replies: byPosition((row) => rejectionOf(row) ?? (row?.[1] as boolean | null)),
   };
 }
 

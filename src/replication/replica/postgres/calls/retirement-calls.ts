@@ -36,7 +36,8 @@ export interface RetireCall extends CellCall {
   readonly dead: DeadCell;
 }
 
-export function retireKind(clock: Clock): CallKind<RetireCall, boolean> {
+/** The reply is null if the call was postponed. See `postponedCalls`. */
+export function retireKind(clock: Clock): CallKind<RetireCall, boolean | null> {
   return {
     name: 'retire',
     statement: retireCells,
@@ -53,7 +54,9 @@ export function retireKind(clock: Clock): CallKind<RetireCall, boolean> {
       oldestEpochOf(calls),
     ],
     replies: byPosition(
-      (row) => (row?.[2] === false ? rejectionOf(row) : undefined) ?? row?.[1] === true,
+      (row) =>
+        (row?.[2] === false ? rejectionOf(row) : undefined) ??
+        (row ? (row[1] as boolean | null) : false),
     ),
   };
 }

@@ -1,5 +1,5 @@
 import { parameterAfter, batchInput, matchesCall, type Columns } from './batch-input.ts';
-import { unlessFenced } from './statements.ts';
+import { maxDeletedTermBytes, unlessFenced } from './statements.ts';
 
 /**
  * Returns CTEs that lock the rows of a write batch and expose it as `calls`. `place` is the row's `ctid`, or null if
@@ -32,3 +32,15 @@ export const lockedCalls = (
     calls as not materialized (
       select i.*, r.*, ${unlessFenced('r.now_ms < i.deadline', parameterAfter(columns))} as in_time from here r, locked i
     )`;
+
+/** A CTE that follows `lockedCalls`: the calls to put off, because the earlier ones remove enough index entries. */
+export const postponedCalls = `
+    postponed as materialized (
+      select n from (
+        select n, sum((select octet_length(c.terms) from cells c where c.ctid = i.place))
+          over (rows between unbounded preceding and 1 preceding) as earlier
+        from locked i
+      ) as sized where earlier >= ${maxDeletedTermBytes}
+    )`;
+
+export const isDue = 'n not in (select n from postponed)';

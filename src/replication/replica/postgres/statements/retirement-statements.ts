@@ -1,6 +1,6 @@
 import { keyColumns, matchesCall } from './batch-input.ts';
 import { relistedByLock } from './lock-clauses.ts';
-import { lockedCalls } from './locked-calls.ts';
+import { isDue, lockedCalls, postponedCalls } from './locked-calls.ts';
 import { negatedFence, loggedOutcomes, type Statement } from './statements.ts';
 
 /** True while a write to the cell is being resolved. Must match the stages in replication/causality/outcomes.ts. */
@@ -27,10 +27,12 @@ export const retireCells: Statement = {
   name: 'quorate_retire',
   text: `
     with ${lockedCalls({ ...keyColumns, expected: 'int8', deadline: 'float8', has_expired: 'bool' }, { waitPolicy: 'skip locked' })},
+    ${postponedCalls},
     retired as (
       update cells c set retired_at = c.gone_at, terms = null
       from calls i
-      where c.ctid = i.place and c.digest = i.expected and i.in_time and coalesce(c.retired_at <> c.gone_at, c.gone_at is not null)
+      where c.ctid = i.place and c.digest = i.expected and i.in_time and ${isDue}
+        and coalesce(c.retired_at <> c.gone_at, c.gone_at is not null)
       returning i.n, i.has_expired, c.tenant, c.keyspace, c.key, c.token, c.siblings, c.context, c.outcomes
     ),
     logged as (
@@ -42,5 +44,5 @@ export const retireCells: Statement = {
       order by n
     )
     select n, is_retired, in_time, case when is_retired then pg_current_xact_id()::text when in_time is null then ${negatedFence} end
-    from (select n, in_time, n in (select n from retired) as is_retired from calls) as i`,
+    from (select n, in_time, case when ${isDue} then n in (select n from retired) end as is_retired from calls) as i`,
 };

@@ -95,7 +95,7 @@ export const claimNumber: Statement = {
 };
 
 /** Bounds the index entries that one statement deletes, since a row can have more than a thousand. */
-const maxDeletedTermBytes = 200_000;
+export const maxDeletedTermBytes = 200_000;
 
 /** Deletes up to $3 rows of a dropped keyspace. */
 export const deleteKeyspaceRows: Statement = {

@@ -1,5 +1,5 @@
 import { keyColumns } from './batch-input.ts';
-import { lockedCalls } from './locked-calls.ts';
+import { isDue, lockedCalls, postponedCalls } from './locked-calls.ts';
 import { negatedFence, type Statement } from './statements.ts';
 
 /** Empty rows have `gone_at` 0, so `listTombstones` skips them. */
@@ -23,21 +23,23 @@ export const collectCells: Statement = {
   name: 'quorate_collect',
   text: `
     with ${lockedCalls({ ...keyColumns, expected: 'int8', deadline: 'float8', handed_over: 'bool' })},
+    ${postponedCalls},
     emptied as (
       update cells c set siblings = '[]', context = '{}', digest = 0, stamp = '', outcomes = '', gone_at = 0, retired_at = 0, terms = null, intent = null,
         promised = greatest(c.promised, c.pi), pi = 0, emptied = c.emptied + i.handed_over::int, updated_at = clock_timestamp()
       from calls i
-      where c.ctid = i.place and c.digest = i.expected and i.in_time
+      where c.ctid = i.place and c.digest = i.expected and i.in_time and ${isDue}
         and (c.promised > 0 or c.pi > 0 or c.emptied > 0 or i.handed_over)
       returning i.n
     ),
     removed as (
       delete from cells c using calls i
-      where c.ctid = i.place and c.digest = i.expected and i.in_time
+      where c.ctid = i.place and c.digest = i.expected and i.in_time and ${isDue}
         and c.promised = 0 and c.pi = 0 and c.emptied = 0 and not i.handed_over
       returning i.n
     )
-    select n, n in (select n from emptied union all select n from removed), in_time, case when in_time is null then ${negatedFence} end
+    select n, case when ${isDue} then n in (select n from emptied union all select n from removed) end,
+      in_time, case when in_time is null then ${negatedFence} end
     from calls`,
 };
 
