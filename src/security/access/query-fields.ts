@@ -49,20 +49,31 @@ export class QueryFields {
 
   /** Returns the verdict on reading any version that matches the query. Call it inside `settle`. */
   decide(): RuleVerdict {
-    if (this.#fields.length === 0) return 'UNDECIDED';
+    return this.#decideBy(this.#fields);
+  }
+
+  #decideBy(fixed: readonly QueryField[]): RuleVerdict {
+    if (fixed.length === 0) return 'UNDECIDED';
     // `has` distinguishes a stored default from a missing member, so every combination must give the same verdict.
-    let variants = [this.#fields];
+    let variants = [fixed];
     for (const field of this.#implied)
       variants = variants.flatMap((stored) => [stored, stored.filter((other) => other !== field)]);
-    const [first = 'UNDECIDED', ...others] = variants.map((stored) => this.#decideWith(stored));
+    const [first = 'UNDECIDED', ...others] = variants.map((stored) =>
+      this.#decideWith(fixed, stored),
+    );
     return others.every((verdict) => verdict === first) ? first : 'UNDECIDED';
   }
 
-  #decideWith(stored: readonly QueryField[]): RuleVerdict {
+  /** Like `decide`, for matches that nobody will check. A model's index also lists a misplaced object under null. */
+  decideUnchecked(): RuleVerdict {
+    return this.#decideBy(this.#fields.filter(({ value }) => value !== null));
+  }
+
+  #decideWith(fixed: readonly QueryField[], stored: readonly QueryField[]): RuleVerdict {
     const request = this.#request;
     const members = stored.map(({ name, value, isList }) => [name, isList ? [value] : value]);
     const namesOf = (ofLists: boolean): readonly string[] =>
-      this.#fields.filter(({ isList }) => isList === ofLists).map(({ name }) => name);
+      fixed.filter(({ isList }) => isList === ofLists).map(({ name }) => name);
     const known = {
       value: new JsonInput(JSON.stringify(Object.fromEntries(members))),
       knownFields: namesOf(false),

@@ -349,3 +349,32 @@ test("a user's long counts take turns, and their rules have as much time as they
   await withModels(sdl, body, { cluster: { link } });
   expect(calls.most).toBe(8);
 });
+
+test('a count omits a hidden record whose misplaced object the index lists under null', () =>
+  withModels(
+    `type Task @model @index(name: "byState", fields: ["team", "removed"]) @allow(to: [READ], when: "value.removed == null") {
+      id: ID! team: ID removed: String
+    }`,
+    async ({ world, compiled, put, run }) => {
+      const { directory, indexBuilder } = world.gateways[0].assembled;
+      await put('Task', 'shown', { team: 't', removed: null });
+      await put('Task', 'hidden', { team: 't', removed: {} });
+      await directory.changeForPush('t', 'Task', (record) => ({
+        ...record,
+        version: record.version + 1,
+        settings: {
+          ...record.settings,
+          model: compiled.models[0].shape,
+          modelIndexes: ['byState'],
+        },
+      }));
+      await indexBuilder.sweep();
+      await world.sleep(5_000);
+      const query =
+        '{ tasks(where: { team: { eq: "t" }, removed: { isNull: true } }) { totalCount } }';
+      expect([totalOf(await run(query)), totalOf(await run(query, { as: user('ada') }))]).toEqual([
+        2, 1,
+      ]);
+    },
+    { validatesWrites: false },
+  ));

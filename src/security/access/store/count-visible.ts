@@ -67,7 +67,7 @@ function allowsMatches(request: UserRequest, query: CountQuery): boolean {
   // `map` collects the lookups of all ranges in one pass.
   return query.indexRanges
     .map((range) =>
-      new QueryFields(request, { ...range, keyspace: request.keyspace.name }).decide(),
+      new QueryFields(request, { ...range, keyspace: request.keyspace.name }).decideUnchecked(),
     )
     .every((verdict) => verdict === 'ALLOW');
 }
