@@ -236,7 +236,7 @@ export class Execution {
         if (this.#deps.contender) await this.#deps.contender.takeTurn(call);
         if (budget.left <= 0) return outOfRecords;
         const isCrowded = call.some(({ scan }) => scan.stoppedAt !== undefined);
-        if (detour.state === 'trying' && (isCrowded || detour.left <= 0)) return outOfRecords;
+        if (detour.state === 'trying' && isCrowded) return outOfRecords;
         if (isCrowded && detour.mayTry(budget)) {
           const ownerless = ownerlessIndexes(model, tasks, await indexesOf(model));
           if (ownerless) return { stop: 'crowded', ownerless };
@@ -330,8 +330,6 @@ export class Execution {
       const count = scan.scan.source.kind === 'keys' ? size : batch.edges.length;
       budget.spend(count, task.keyWeight);
       report.examined += count;
-      // An empty range takes work too.
-      this.#deps.retries.detour.left -= Math.max(1, count);
     }
     return results;
   }

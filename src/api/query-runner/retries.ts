@@ -31,7 +31,7 @@ export class Retries {
   after(stop: Stop, run: Run): StoreError | undefined {
     const { budget } = run;
     if (stop.stop === 'crowded') {
-      this.detour.startTrial(stop.ownerless, budget);
+      this.detour.startTrial(stop.ownerless);
     } else if (isExhausted(stop) && this.detour.state === 'trying') {
       this.detour.endTrial();
     } else if (isExhausted(stop)) {

@@ -35,7 +35,6 @@ test(
       for (const [name, args, selection, notes] of [
         // The trial succeeds.
         ['few', both, `${page} totalCount`, { ...whole, totalCount: 2 }],
-        // The trial gives up, and the first plan runs out of rows.
         ['many', both, 'totalCount', { totalCount: 2 }],
         ['many', both, page, whole],
         // The owner's index is too wide, so the result of the first plan stands.
