@@ -155,7 +155,10 @@ export class RunningCost {
     );
     const size = assumedPageLength + Math.floor(Math.max(0, charged - excess) / parents / itemCost);
     const argument = hasArgument(info, 'last') ? 'last' : 'first';
-    return `Field "${nameOf(info)}" has too many records. Give it "${argument}: ${size}" or less, or request fewer items of the lists around it.`;
+    const namesakes = [...this.#fields.values()].filter((one) => nameOf(one.info) === nameOf(info));
+    const start = namesakes.length > 1 && info.fieldNodes[0]?.loc?.startToken;
+    const place = start ? ` at line ${start.line}, column ${start.column}` : '';
+    return `Field "${nameOf(info)}"${place} has too many records. Give it "${argument}: ${size}" or less, or request fewer items of the lists around it.`;
   }
 }
 

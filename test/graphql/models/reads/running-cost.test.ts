@@ -80,6 +80,7 @@ test.each([true, false])('a query that is too large stops early (compiled: %s)',
         undefined,
         [{ extensions: { code: 'BAD_USER_INPUT', field: 'query', limit: 100 } }],
       ]);
+      expect(errors[0].message.includes('at line 1, column')).toBe(selection.startsWith('a:'));
       const pages = reads.splice(0).flatMap(({ queries = [] }) => queries);
       expect(30 * pages.length).toBeLessThanOrEqual(2 * limits.cost);
     }
