@@ -68,7 +68,7 @@ export interface ReadContext {
   readonly isRelated: boolean;
   /** True for a count, which needs only keys. */
   readonly omitValues: boolean;
-  /** Set for keys that may be hidden, and that a scan has covered. They are read afresh, and add no receipt. */
+  /** Set for keys that may be hidden, and that a scan has covered. They have no staleness bound or receipt. */
   readonly isRereading?: true | undefined;
   /** Counts the bytes that these reads hold. See `meterOf`. */
   readonly meter?: ResponseSizeMeter;

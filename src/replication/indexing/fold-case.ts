@@ -42,7 +42,7 @@ const plainLetters: Readonly<Record<string, string>> = {
   ŧ: 't',
 };
 
-/** Like `foldCase`, but also removes accents. "й" is a letter of its own, and stays. */
+/** Like `foldCase`, but also removes accents. "й" is a separate letter, and stays. */
 export function foldAccents(text: string): string {
   const { pattern, plain } = (accented ??= loadAccented());
   const folded = foldCase(text);

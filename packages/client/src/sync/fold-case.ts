@@ -29,7 +29,7 @@ const plainLetters: Readonly<Record<string, string>> = {
   ŧ: 't',
 };
 
-/** Like `foldCase`, but also removes accents. "й" is a letter of its own, and stays. */
+/** Like `foldCase`, but also removes accents. "й" is a separate letter, and stays. */
 export function foldAccents(text: string): string {
   return foldCase(text)
     .replace(/[^й]+/g, (run) => run.normalize('NFD').replace(accent, ''))

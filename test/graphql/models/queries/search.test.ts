@@ -55,7 +55,7 @@ test.each([
   );
 });
 
-test('a search has the same result with its index, and is never much dearer', () =>
+test('a search has the same result with its index, and never costs much more', () =>
   withRunner(
     async (world) => {
       await world.fill('Task', numbered(400, task));
