@@ -50,7 +50,11 @@ test('a push indexes stored texts and defaults, keeps them after a rename, and d
 
 test.each([
   ['in all', textOf(10_000), 'at most 10000 different words to be searchable; got 10001'],
-  ['with one start', textOf(1_000, 'zebra'), 'at most 1000 different words that start with'],
+  [
+    'with one start',
+    textOf(1_000, 'zebra'),
+    'at most 1000 different words with the same start to be searchable; more start with "zeb"',
+  ],
 ])('every write is refused for too many words %s', (_, body, message) =>
   withModels(issue(), async (world) => {
     const { put, run } = world;
