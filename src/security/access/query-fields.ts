@@ -64,7 +64,7 @@ export class QueryFields {
     return others.every((verdict) => verdict === first) ? first : 'UNDECIDED';
   }
 
-  /** Like `decide`, for matches that nobody will check. A model's index also lists a misplaced object under null. */
+  /** Like `decide`, for matches that the rules will not check again. A model's index also lists a misplaced object under null. */
   decideUnchecked(): RuleVerdict {
     return this.#decideBy(this.#fields.filter(({ value }) => value !== null));
   }

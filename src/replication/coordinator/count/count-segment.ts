@@ -42,7 +42,7 @@ export interface Segment extends Omit<RowCounts, 'tallies' | 'others'> {
 }
 
 /** Several times what a replica takes for a row. A call is hedged that much later than a page. */
-const patienceMsPerRow = 0.1;
+const hedgeMsPerRow = 0.1;
 /** If more rows are disputed, a replica is probably far behind, and asking another is cheaper than reading them. */
 const farBehind = { rows: 200, share: 1 / 4 };
 const bucketsPerSegment = 64;
@@ -71,7 +71,7 @@ class SegmentCount {
   readonly #deps: Deps;
   readonly #quorum: RangeQuorum;
   readonly #plan: Plan;
-  readonly #patienceMs: number;
+  readonly #hedgeMs: number;
   /** The latest call to each replica. */
   readonly #attempts = new Map<Target, Attempt<RowCounts>>();
   #request: CountRequest;
@@ -82,7 +82,7 @@ class SegmentCount {
     this.#deps = deps;
     this.#quorum = quorum;
     this.#plan = plan;
-    this.#patienceMs = hedgeLimits.silenceMs + patienceMsPerRow * query.limit;
+    this.#hedgeMs = hedgeLimits.silenceMs + hedgeMsPerRow * query.limit;
     this.#request = {
       ...query,
       ...{ tenant, storageName, epoch, from, to, nowMs: deps.clock.nowMs() },
@@ -170,7 +170,7 @@ class SegmentCount {
         initialCalls: 0,
         call: ({ replica }) => replica.countRows(request, { deadlineMs }),
         hedge: {
-          delayMs: (target) => hedging.delayMs(target, 'read') + this.#patienceMs,
+          delayMs: (target) => hedging.delayMs(target, 'read') + this.#hedgeMs,
           allows: () => true,
         },
       },
@@ -191,7 +191,7 @@ class SegmentCount {
     );
     if (spares.length === 0) return;
     const nowMs = clock.monotonicMs();
-    const waitMs = Math.min(2 * this.#patienceMs, (deadlineMs - nowMs) / 3);
+    const waitMs = Math.min(2 * this.#hedgeMs, (deadlineMs - nowMs) / 3);
     const round = await scatter(spares, {
       clock,
       plan: { need: spares.length, deadlineMs: nowMs + waitMs },

@@ -44,7 +44,7 @@ export interface Restarts {
 export const maxRestarts = 4;
 const maxChangedKeys = 10_000;
 /** Giving up on a witness repeats the whole scan, so this is far longer than the delay of a hedge. */
-const patienceMs = 250;
+const baseWaitMs = 250;
 
 /**
  * Finds the keys that a query may have missed, because they moved from an unread part of an index to one that had been
@@ -126,7 +126,7 @@ export class ScanWatch {
     if (!trails.every((trail) => canCheck(logs, trail))) return undefined;
     const part = { bounds: boundsOfTrails(trails), maxKeys: maxChangedKeys };
     const witnesses = [...new Set(trails.flatMap((trail) => trail.witnesses ?? []))];
-    const waitMs = this.#patienceMs(logs.deps, witnesses, deadlineMs);
+    const waitMs = this.#maxWaitMs(logs.deps, witnesses, deadlineMs);
     const { clock } = logs.deps.coordinator;
     const polls = witnesses.map((id) => logs.changedKeys(id, part, deadlineMs));
     // If all are slow, others would be no quicker.
@@ -163,14 +163,14 @@ export class ScanWatch {
   }
 
   /** Allows twice the usual time of two calls, and leaves most of the rest for another attempt. */
-  #patienceMs(
+  #maxWaitMs(
     { cluster, coordinator }: WatchDeps,
     witnesses: readonly string[],
     deadlineMs: number,
   ): number {
     const usualMs = Math.max(0, ...witnesses.map((id) => cluster.replica(id)?.latencyMs ?? 0));
     const leftMs = deadlineMs - coordinator.clock.monotonicMs();
-    return 4 * usualMs + Math.min(patienceMs * 2 ** this.#restarts.count, leftMs / 4);
+    return 4 * usualMs + Math.min(baseWaitMs * 2 ** this.#restarts.count, leftMs / 4);
   }
 
   /** If the witnesses fail or are slow, an ordinary read shows which replicas work, or gives the request's error. */
@@ -187,7 +187,7 @@ export class ScanWatch {
     const timely = await withTimeout(
       clock,
       reading,
-      this.#patienceMs(logs.deps, witnesses, plan.deadlineMs),
+      this.#maxWaitMs(logs.deps, witnesses, plan.deadlineMs),
     );
     if (timely) return timely;
     const sinceMs = clock.monotonicMs();
