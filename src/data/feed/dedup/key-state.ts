@@ -22,6 +22,8 @@ export interface KeyState {
    * connection may have delivered more.
    */
   isEmitted: boolean;
+  /** The replicas whose warm-up showed `emitted`, if that state may never have been sent. */
+  holdersAtStart?: Set<string> | undefined;
 }
 
 export function createKeyState(cell: Cell = emptyCell): KeyState {

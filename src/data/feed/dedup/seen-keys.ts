@@ -7,6 +7,7 @@ import {
   satisfiesGroups,
   type GroupQuorum,
 } from '../../../replication/coordinator/region-quorum.ts';
+import { majority } from '../../../replication/placement/quorum.ts';
 import { isRetag, withoutIntent } from '../../../replication/transactions/lock-changes.ts';
 import type { FeedMemory, Holding } from '../feed-memory.ts';
 import { revealsDuplicate } from './duplicate-attempts.ts';
@@ -38,6 +39,8 @@ export interface SeenKeysOptions {
   readonly maxChars: number;
   /** Versions written before this time (µs since 1970) predate the subscription and are ignored. */
   readonly ignoreBeforeUs: number;
+  /** See `FeedCursor.unsentUs`. It is Infinity for a new subscription. Default: 0. */
+  readonly unsentUs?: number;
   /** The wall clock that decides expiry. */
   readonly nowMs: () => number;
 }
@@ -92,11 +95,13 @@ export class SeenKeys {
   #chars = 0;
   #horizonUs = 0;
   #newestUs = 0;
+  #unsentUs: number;
   #evictions = 0;
   #evictedKeys = new EvictedKeys();
 
   constructor(options: SeenKeysOptions) {
     this.#options = options;
+    this.#unsentUs = options.need ? 0 : (options.unsentUs ?? 0);
     this.#holding = options.memory?.open(() => this.#evictAll(), { isCache: true });
   }
 
@@ -116,6 +121,15 @@ export class SeenKeys {
 
   get evictions(): number {
     return this.#evictions;
+  }
+
+  /** See `FeedCursor.unsentUs`. */
+  get unsentUs(): number {
+    return this.#unsentUs < Infinity ? this.#unsentUs : this.#options.nowMs() * 1000 + clockSlackUs;
+  }
+
+  endWarmUp(): void {
+    this.#unsentUs = Math.min(this.#unsentUs, this.#newestUs);
   }
 
   /** Records that states written at or before `timeUs` may have been delivered without being cached. */
@@ -145,7 +159,37 @@ export class SeenKeys {
     this.#chars = 0;
   }
 
-  offer(replica: string, key: string, offered: ReplicaReport): OfferResult {
+  offer(replica: string, key: string, report: ReplicaReport): OfferResult {
+    const before = this.lastEmitted(key);
+    const result = this.#deduplicate(replica, key, report);
+    const record = this.#records.get(key);
+    if (!record || record.isEmitted || result.kind !== 'nothing') return result;
+    if (!report.isWarmUp) return this.#emitUnsent(key, record);
+    if (record.emitted !== before)
+      record.holdersAtStart =
+        newestTimeUs(record.emitted) <= this.#unsentUs ? new Set() : undefined;
+    if (record.holdersAtStart && this.#subsumes(withoutIntent(report.cell), record.emitted))
+      record.holdersAtStart.add(replica);
+    return result;
+  }
+
+  /** Returns true for a state from before the subscription that a quorum read after the first bookmark may have missed. */
+  #isUnsent(key: string, { isEmitted, holdersAtStart }: KeyState): boolean {
+    if (isEmitted || !holdersAtStart) return false;
+    const holders = this.#options.holders(key);
+    return holders.filter((id) => holdersAtStart.has(id)).length < majority(holders.length);
+  }
+
+  #emitUnsent(key: string, record: KeyState): OfferResult {
+    if (!this.#isUnsent(key, record)) return nothing;
+    // The client may have a later state.
+    if (newestTimeUs(record.emitted) <= this.#horizonUs) return { kind: 'lookup' };
+    record.isEmitted = true;
+    markIfExpired(record, this.#options.nowMs());
+    return { kind: 'emit', emissions: [{ cell: record.emitted, confirmedBy: 1 }] };
+  }
+
+  #deduplicate(replica: string, key: string, offered: ReplicaReport): OfferResult {
     const existing = this.#records.get(key);
     // The replica reported these versions before it was locked. For a cached key, the report may still confirm a state.
     if (offered.isLock && !existing) return nothing;
@@ -269,13 +313,14 @@ export class SeenKeys {
   /** Records the result of a lookup or snapshot. Returns the state to emit, or undefined if it has nothing new. */
   recordRead(key: string, cell: Cell): Cell | undefined {
     const record = this.#records.get(key) ?? createKeyState();
+    const isUnsent = this.#isUnsent(key, record);
     record.isEmitted = true;
     this.#newestUs = Math.max(this.#newestUs, newestTimeUs(cell));
-    if (this.#subsumes(record.confirmed, cell)) return undefined;
+    if (!isUnsent && this.#subsumes(record.confirmed, cell)) return undefined;
     return this.#update(key, record, () => {
       const isNew = this.#confirm(record, withoutIntent(cell));
       this.#dropConfirmed(record);
-      if (!isNew) return undefined;
+      if (!isNew && !isUnsent) return undefined;
       markIfExpired(record, this.#options.nowMs());
       return record.emitted;
     });

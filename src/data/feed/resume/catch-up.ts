@@ -38,6 +38,7 @@ export class CatchUp {
   async warmUpAll(): Promise<void> {
     if (this.#options.after) await this.#warmUpResumed();
     else await this.#warmUpNew();
+    this.#options.seen.endWarmUp();
   }
 
   /**

@@ -17,6 +17,11 @@ export interface FeedCursor {
    * or its own read after a gap. The resume points do not cover such states.
    */
   readonly horizonUs: number;
+  /**
+   * At ONE, a state that was written by this time (µs since 1970) may lie before the resume points without having been
+   * sent, because a replica had logged it before the original subscription started.
+   */
+  readonly unsentUs?: number;
   /** Live queries only: from this time (ms since 1970), a key may have left through an expiry that no log records. */
   readonly staleAtMs?: number;
   readonly points: ReadonlyMap<string, ResumePoint>;
@@ -29,13 +34,15 @@ const maxInFlightIds = 24;
  * Encodes a cursor compactly, with numbers in base 36 and transaction IDs as deltas. Clients store cursors, so the
  * format must stay compatible:
  *
- * `2.epoch[.staleAt];createdAt;subscribedAt;horizon;replica,incarnation,seen[,until,seq];replica,@since;…`
+ * `2.epoch[.staleAt];createdAt;subscribedAt;horizon[.unsent];replica,incarnation,seen[,until,seq];replica,@since;…`
  */
 export function encodeFeedCursor(cursor: FeedCursor): string {
   const points = [...cursor.points].map(
     ([replica, point]) => `${encodeURIComponent(replica)},${encodeResumePoint(point)}`,
   );
-  const times = [cursor.createdAtMs, cursor.subscribedAtMs, cursor.horizonUs].map(toBase36);
+  const times = [cursor.createdAtMs, cursor.subscribedAtMs].map(toBase36);
+  // Older gateways stop reading the horizon at the dot.
+  times.push(toBase36(cursor.horizonUs) + (cursor.unsentUs ? `.${toBase36(cursor.unsentUs)}` : ''));
   const header = [2, cursor.epoch, cursor.staleAtMs].filter((part) => part !== undefined);
   return [header.map(toBase36).join('.'), ...times, ...points].join(';');
 }
@@ -45,12 +52,14 @@ export function decodeFeedCursor(text: string): FeedCursor {
   const [version = '', createdAt = '0', subscribedAt = '0', horizon = '0', ...points] =
     text.split(';');
   const [, epoch = '0', staleAt] = version.split('.');
+  const [, unsent] = horizon.split('.');
   return {
     createdAtMs: parseBase36(createdAt),
     epoch: parseBase36(epoch),
     ...(staleAt === undefined ? {} : { staleAtMs: parseBase36(staleAt) }),
     subscribedAtMs: parseBase36(subscribedAt),
     horizonUs: parseBase36(horizon),
+    ...(unsent === undefined ? {} : { unsentUs: parseBase36(unsent) }),
     points: new Map(points.map(decodeResumePoint)),
   };
 }

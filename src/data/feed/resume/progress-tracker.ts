@@ -69,6 +69,7 @@ export class ProgressTracker {
     nowMs: number;
     epoch: number;
     subscribedAtMs: number;
+    unsentUs?: number;
     dispatched: (replica: string) => ChangePosition | undefined;
   }): FeedCursor {
     const points = new Map<string, ResumePoint>();
@@ -78,8 +79,8 @@ export class ProgressTracker {
       const ahead = progress.state === 'live' ? options.dispatched(replica) : undefined;
       points.set(replica, ahead ?? progress.resumePoint);
     }
-    const { nowMs: createdAtMs, epoch, subscribedAtMs } = options;
-    return { createdAtMs, epoch, subscribedAtMs, horizonUs: this.#horizonUs, points };
+    const { nowMs: createdAtMs, epoch, subscribedAtMs, unsentUs = 0 } = options;
+    return { createdAtMs, epoch, subscribedAtMs, horizonUs: this.#horizonUs, unsentUs, points };
   }
 
   #store(replica: string, progress: ReplicaProgress): ReplicaProgress {

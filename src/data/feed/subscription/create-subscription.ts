@@ -148,7 +148,7 @@ function keepFormerHolders(
 
 function createSeen(
   { deps, settings, memory, linker }: SharedFeedState,
-  { keyspace, level, latest, args }: Parts,
+  { keyspace, level, latest, args, common: { after } }: Parts,
   ignoreBeforeUs: number,
 ): SeenKeys {
   const { join, isLww, merges } = policies[keyspace.conflicts];
@@ -174,6 +174,7 @@ function createSeen(
     maxKeys: settings.maxKeys,
     maxChars: settings.maxChars,
     ignoreBeforeUs,
+    unsentUs: after ? (after.unsentUs ?? 0) : Infinity,
     nowMs: () => deps.clock.nowMs(),
   });
 }

@@ -382,13 +382,14 @@ export class Subscription<T> implements Subscriber {
    * position, which skips changes to other keys.
    */
   #cursor(exactReplica?: string): FeedCursor {
-    const { clock, subscribedAtMs, hub, epoch } = this.#options;
+    const { clock, subscribedAtMs, hub, epoch, seen } = this.#options;
     const isIdle = this.#inbox.length === 0 && !this.#busy;
     return this.#progress.cursor({
       replicas: this.holders.replicas,
       nowMs: clock.nowMs(),
       epoch: epoch(),
       subscribedAtMs,
+      unsentUs: seen.unsentUs,
       dispatched: (replica) =>
         isIdle && replica !== exactReplica ? hub.dispatchedPosition(replica) : undefined,
     });
