@@ -109,6 +109,23 @@ test(
 );
 
 test(
+  'finalizing an upgrade makes a running gateway convert the indexes of models',
+  async () => {
+    const sdl =
+      'type Item @model(partitioner: CONSISTENT_HASH) @index(name: "byN", fields: ["n"]) { id: ID! n: Float }';
+    await query(`mutation { pushSchema(sdl: ${JSON.stringify(sdl)}) { version } }`);
+    const advice = 'quorate migrate --finalize';
+    await eventually(async () => expect(await run('status')).toContain(advice), waitMs);
+    expect(await run('migrate', '--config', configFile)).not.toContain('locked out');
+    expect(await run('migrate', '--config', configFile, '--finalize')).toContain('locked out');
+    // The builder's sweep runs once a minute.
+    while ((await run('status')).includes(advice)) await systemClock.sleep(1_000);
+    expect(await run('status')).toContain('replica-4: holds no data');
+  },
+  2 * waitMs,
+);
+
+test(
   'commands report a dead replica as unreachable',
   async () => {
     await query(

@@ -45,7 +45,7 @@ export const featureLevels = {
   modelSafeguards: 12,
   /** Keyspaces with a home, and changes of partitioner. An older gateway would misplace keys. */
   homes: 12,
-  /** The `decodings` of a model's indexes. They lock no gateway out, but wait until another feature has. */
+  /** The `decodings` of a model's indexes. An older gateway would compute other terms. */
   decodings: 12,
 } as const;
 

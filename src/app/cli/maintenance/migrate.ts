@@ -4,6 +4,8 @@ import { createLog, type Log } from '../../../base/runtime/log.ts';
 import { type Flags, integerFlag } from '../args.ts';
 import { loadConfig } from '../config-file.ts';
 import type { CliContext } from '../context.ts';
+import { openDatabases, resolveDatabases } from '../databases.ts';
+import { fenceOlderGateways } from '../../../data/metadata/keyspaces/older-gateways.ts';
 
 /** Runs `quorate migrate` on all replicas concurrently. One failure does not stop the others. */
 export async function migrateCommand(flags: Flags, ctx: CliContext): Promise<number> {
@@ -20,8 +22,26 @@ export async function migrateCommand(flags: Flags, ctx: CliContext): Promise<num
     }),
   );
   const failures = results.filter((result) => result.status === 'rejected');
-  if (failures.length === 0) return 0;
-  throw new Error(failures.map(({ reason }) => (reason as Error).message).join('\n'));
+  if (failures.length > 0)
+    throw new Error(failures.map(({ reason }) => (reason as Error).message).join('\n'));
+  if (flags['finalize'] === true) await finalizeUpgrade(flags, ctx, timeoutMs);
+  return 0;
+}
+
+/** Gateways notice the lockout, and then convert the indexes that earlier releases have built. */
+async function finalizeUpgrade(flags: Flags, ctx: CliContext, timeoutMs: number): Promise<void> {
+  const { assembled } = await openDatabases(resolveDatabases(flags, ctx), ctx, timeoutMs);
+  try {
+    await fenceOlderGateways(
+      assembled.deps,
+      assembled.cluster,
+      'finalize the upgrade',
+      'decodings',
+    );
+    ctx.print('Gateways of earlier releases are locked out.\n');
+  } finally {
+    await assembled.close();
+  }
 }
 
 /** Waits for every migration to finish before throwing the first error. */

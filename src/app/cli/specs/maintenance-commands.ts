@@ -61,7 +61,14 @@ export const maintenanceCommands = {
     description: [
       'A failure on one database does not stop the others. --config or QUORATE_CONFIG is required.',
     ],
-    options: { config, 'timeout-ms': timeout('connecting and waiting for locks', 60_000), help },
+    options: {
+      config,
+      finalize: {
+        help: 'Then lock out the gateways of earlier releases, which rules out a rollback',
+      },
+      'timeout-ms': timeout('connecting and waiting for locks', 60_000),
+      help,
+    },
     examples: ['quorate migrate --config quorate.yaml'],
   },
   repair: {

@@ -1,7 +1,7 @@
 import { StoreError } from '../../../base/errors.ts';
 import { checkOpen } from '../../metadata/keyspaces/keyspace-errors.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
-import { fenceOlderGateways } from '../../metadata/keyspaces/older-gateways.ts';
+import { fenceOlderGateways, hasOlderGateway } from '../../metadata/keyspaces/older-gateways.ts';
 import { fenceForModels } from '../../metadata/keyspaces/settings-fence.ts';
 import type { Caller } from '../../service/store.ts';
 import { applyPlan, endPush } from './apply-push.ts';
@@ -25,6 +25,7 @@ import { forceRequired, pushInterrupted, schemaRefused, versionConflict } from '
 import type { PushLease } from './push-lease.ts';
 import { reportReplaced, takeOver, type ResumeDeps } from './resume-push.ts';
 import { planWrites } from './write-plan.ts';
+import { indexedFields } from '../../service/records/rounded-numbers.ts';
 
 export interface Growth {
   readonly keyspaces: number;
@@ -77,6 +78,7 @@ export async function pushSchema(
       { compiled },
       ...targets.map(({ settings, addedIndexes }) => ({ ...settings, indexes: addedIndexes })),
     ]);
+    await fenceForIndexes(deps, targets);
     await fenceOlderGateways(deps.coordinator, deps.cluster, 'push a schema', 'models');
     const schema = { version: isNewVersion ? version + 1 : version, sdl, compiled };
     const storageNames = found.map(({ storageName }) => storageName);
@@ -99,6 +101,24 @@ export async function pushSchema(
   } finally {
     await lease?.release();
   }
+}
+
+/**
+ * A new index needs `decodings` for stored records and for the exact total of a counter; all other numbers are rounded
+ * when they are written. During a roll-out, it gets them with the existing indexes instead.
+ */
+async function fenceForIndexes(
+  { coordinator, cluster }: PushDeps,
+  targets: readonly KeyspaceTarget[],
+): Promise<void> {
+  const needsDecodings = ({ existing, addedIndexes, settings }: KeyspaceTarget): boolean =>
+    existing
+      ? addedIndexes.length > 0
+      : indexedFields(settings.model, addedIndexes, ['Float']).some(
+          ({ merge }) => merge === 'counter',
+        );
+  if (targets.some(needsDecodings) && !(await hasOlderGateway(coordinator, cluster, 'decodings')))
+    await fenceOlderGateways(coordinator, cluster, 'add an index to a model', 'decodings');
 }
 
 /** Throws if the push must be refused. Writes nothing but the lease. */

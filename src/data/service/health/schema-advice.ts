@@ -7,6 +7,7 @@ import type {
   PushCondition,
   StuckJob,
 } from '../../metadata/cluster/cluster-health.ts';
+import { indexedFields } from '../records/rounded-numbers.ts';
 
 /** Further entries of one kind are only counted. */
 const maxEntries = 5;
@@ -73,7 +74,20 @@ export function schemaAdvice(
     ),
     ...limited(failedIndexes, 'failed index'),
     ...limited(unprepared, 'unprepared model', 'unprepared models'),
+    ...upgradeAdvice(keyspaces),
   ];
+}
+
+function upgradeAdvice(keyspaces: readonly Keyspace[]): readonly HealthAdvice[] {
+  const affected = keyspaces.find(({ model, indexes = [], modelIndexes = [] }) => {
+    const older = indexes.filter(
+      ({ name, decodings }) => !decodings && modelIndexes.includes(name),
+    );
+    return indexedFields(model, older, ['Float']).length > 0;
+  });
+  if (!affected) return [];
+  const text = `Some indexes, such as one of model ${affected.name} of ${labelOf(affected.tenant)}, still compare long numbers as earlier releases do. Once you no longer need a rollback, run "quorate migrate --finalize".`;
+  return [{ text }];
 }
 
 function describePreparation(keyspace: Keyspace, push: PushCondition | undefined): string {

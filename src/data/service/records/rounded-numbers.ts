@@ -10,14 +10,25 @@ import { mayLosePrecision } from '../../../replication/indexing/encoding.ts';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { declaredTypeAt } from '../../models/declared-members.ts';
+import type { Field, RecordShape } from '../../models/model.ts';
+import type { IndexInput } from '../../../replication/indexing/definition.ts';
+
+/** Returns the indexed fields that have one of these scalar types, or a list of it. */
+export function indexedFields(
+  model: RecordShape | undefined,
+  indexes: readonly IndexInput[],
+  scalars: readonly string[],
+): readonly Field[] {
+  if (!model) return [];
+  const names = indexes.flatMap(({ fields }) => fields.map((path) => namesIn(path)[0]));
+  return model.fields.filter(({ name }) => {
+    const type = declaredTypeAt(model, [name, '*']);
+    return names.includes(name) && type?.kind === 'scalar' && scalars.includes(type.name);
+  });
+}
 
 const indexedNumbersOf = memoize(({ model, indexes = [] }: Keyspace): readonly string[] =>
-  indexes
-    .flatMap(({ fields }) => fields.map(namesIn))
-    .flatMap(([name = '']) => {
-      const type = model && declaredTypeAt(model, [name, '*']);
-      return type?.kind === 'scalar' && ['Int', 'Float'].includes(type.name) ? name : [];
-    }),
+  indexedFields(model, indexes, ['Int', 'Float']).map(({ name }) => name),
 );
 
 /** `record` must fit the model. It is returned as it is unless a number has too many digits. */

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { admin, failure, withGateways } from '../push/support.ts';
 import { withModels } from '../support.ts';
+import { schemaAdvice } from '../../../../src/data/service/health/schema-advice.ts';
 
 const long = '0.10000000000000000001';
 const index = '@index(name: "byN", fields: ["group", "n"])';
@@ -82,6 +83,27 @@ test('beside an older gateway, an index keeps its terms, and writes round its nu
     const duplicate = put('c', '{"seats":[2, 1.00000000000000000001]}');
     expect((await failure(duplicate)).code).toBe('UNIQUE_VIOLATION');
   }));
+
+test.each([
+  ['a new model', undefined, 'Float', false],
+  ['a new model with a counter', undefined, 'Float! @counter', true],
+  ['a model that had no index', '', 'Float', true],
+  ['an unchanged model', index, 'Float', false],
+])('a push of %s locks older gateways out only if its index needs that', (_, head, type, locks) =>
+  withGateways(async ({ here }) => {
+    for (const { identityStore } of here.assembled.cluster.members)
+      identityStore.excludeLegacyGateways = async (level) => {
+        // A store without this method counts as having locked out every older release.
+        if (level === 12) identityStore.excludeLegacyGateways = undefined;
+      };
+    const push = (more) => here.push(model('Item', `(partitioner: CONSISTENT_HASH) ${more}`, type));
+    if (head !== undefined) await push(head);
+    await push(index);
+    const keyspace = await here.keyspace('Item');
+    expect(keyspace.indexes[0].decodings !== undefined).toBe(locks);
+    expect(JSON.stringify(schemaAdvice([], [keyspace])).includes('--finalize')).toBe(!locks);
+  }),
+);
 
 test('an index and a filter agree on half of an emoji', () =>
   withModels(
