@@ -163,6 +163,22 @@ describe('SeenKeys', () => {
     expect(transcript(quorum, [['B', 'x', v1]])).toEqual(['x=v1(2)']);
   });
 
+  test.each([
+    ['new', Infinity, ['x=v1(1)', 'x=v2(1)']],
+    ['resumed', 1_500, ['x?']],
+  ])('a %s subscription sends a state that one replica had at its start', (_, unsentUs, events) => {
+    const seen = new SeenKeys({ ...options, unsentUs });
+    seen.offer('A', 'x', { cell: v1, isWarmUp: true });
+    expect(transcript(seen, [['B', 'x', v2]])).toEqual(events);
+  });
+
+  test('the states that a warm-up has left out may be unsent', () => {
+    const seen = new SeenKeys({ ...options, unsentUs: Infinity });
+    seen.raiseHorizon(1_500);
+    seen.endWarmUp();
+    expect(seen.unsentUs).toBe(1_500);
+  });
+
   test('looks up a key whose warm-up states a smaller regional quorum may have delivered', () => {
     const groups = () => [{ region: 'eu', replicas: ['A', 'B', 'C'], need: 2 }];
     const seen = new SeenKeys({ ...options, need: () => 2, groups });

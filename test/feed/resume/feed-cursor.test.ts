@@ -74,7 +74,17 @@ describe('feed cursors', () => {
 
 test('the time at which a live query goes stale is encoded only if there is one', () => {
   const plain = { createdAtMs: 1, epoch: 2, subscribedAtMs: 3, horizonUs: 4, points: new Map() };
-  expect(encodeFeedCursor(plain)).toBe('2.2;1;3;4');
+  expect(encodeFeedCursor(plain)).toBe('2.2;1;3;0000000004');
+  expect(decodeFeedCursor('2.2;1;3;4')).toEqual(plain);
   const timed = { ...plain, staleAtMs: 1_800_000_000_000 };
   expect(decodeFeedCursor(encodeFeedCursor(timed))).toEqual(timed);
+});
+
+test("a cursor's length does not show whether its subscription has seen a write", () => {
+  const [none, some] = [0, 1_800_000_000_000_000].map((timeUs) => ({
+    ...{ createdAtMs: 1, epoch: 2, subscribedAtMs: 3, points: new Map() },
+    ...{ horizonUs: timeUs, unsentUs: timeUs },
+  }));
+  expect(encodeFeedCursor(none)).toHaveLength(encodeFeedCursor(some).length);
+  expect(decodeFeedCursor(encodeFeedCursor(some))).toEqual(some);
 });

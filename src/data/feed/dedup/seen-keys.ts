@@ -1,4 +1,4 @@
-import type { Cell } from '../../../replication/causality/cell.ts';
+import { emptyCell, type Cell } from '../../../replication/causality/cell.ts';
 import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
 import { hasCandidates, hasSameWinner } from '../../../replication/causality/provisional.ts';
 import { covers, includes } from '../../../replication/causality/version-vector.ts';
@@ -128,8 +128,9 @@ export class SeenKeys {
     return this.#unsentUs < Infinity ? this.#unsentUs : this.#options.nowMs() * 1000 + clockSlackUs;
   }
 
+  /** The horizon covers the states that the warm-up has left out. */
   endWarmUp(): void {
-    this.#unsentUs = Math.min(this.#unsentUs, this.#newestUs);
+    this.#unsentUs = Math.min(this.#unsentUs, Math.max(this.#newestUs, this.#horizonUs));
   }
 
   /** Records that states written at or before `timeUs` may have been delivered without being cached. */
@@ -160,11 +161,25 @@ export class SeenKeys {
   }
 
   offer(replica: string, key: string, report: ReplicaReport): OfferResult {
-    const before = this.lastEmitted(key);
+    if (report.isWarmUp) return this.#warmUp(replica, key, report);
+    const record = this.#records.get(key);
+    if (!record || !this.#isUnsent(key, record)) return this.#deduplicate(replica, key, report);
+    const unsent = { cell: record.emitted, confirmedBy: 1 };
+    // The client may have more than the warm-up has shown.
+    const isResumed = this.#options.unsentUs !== Infinity;
+    if (isResumed || newestTimeUs(unsent.cell) <= this.#horizonUs) return { kind: 'lookup' };
+    record.isEmitted = true;
+    markIfExpired(record, this.#options.nowMs());
+    // It is sent even if the report replaces it, so that a filter knows that the client may have read it.
+    const next = this.#deduplicate(replica, key, report);
+    return { kind: 'emit', emissions: [unsent, ...(next.kind === 'emit' ? next.emissions : [])] };
+  }
+
+  #warmUp(replica: string, key: string, report: ReplicaReport): OfferResult {
+    const before = this.lastEmitted(key) ?? emptyCell;
     const result = this.#deduplicate(replica, key, report);
     const record = this.#records.get(key);
-    if (!record || record.isEmitted || result.kind !== 'nothing') return result;
-    if (!report.isWarmUp) return this.#emitUnsent(key, record);
+    if (!record) return result;
     if (record.emitted !== before)
       record.holdersAtStart =
         newestTimeUs(record.emitted) <= this.#unsentUs ? new Set() : undefined;
@@ -178,15 +193,6 @@ export class SeenKeys {
     if (isEmitted || !holdersAtStart) return false;
     const holders = this.#options.holders(key);
     return holders.filter((id) => holdersAtStart.has(id)).length < majority(holders.length);
-  }
-
-  #emitUnsent(key: string, record: KeyState): OfferResult {
-    if (!this.#isUnsent(key, record)) return nothing;
-    // The client may have a later state.
-    if (newestTimeUs(record.emitted) <= this.#horizonUs) return { kind: 'lookup' };
-    record.isEmitted = true;
-    markIfExpired(record, this.#options.nowMs());
-    return { kind: 'emit', emissions: [{ cell: record.emitted, confirmedBy: 1 }] };
   }
 
   #deduplicate(replica: string, key: string, offered: ReplicaReport): OfferResult {

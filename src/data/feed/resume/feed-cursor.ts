@@ -41,8 +41,9 @@ export function encodeFeedCursor(cursor: FeedCursor): string {
     ([replica, point]) => `${encodeURIComponent(replica)},${encodeResumePoint(point)}`,
   );
   const times = [cursor.createdAtMs, cursor.subscribedAtMs].map(toBase36);
-  // Older gateways stop reading the horizon at the dot.
-  times.push(toBase36(cursor.horizonUs) + (cursor.unsentUs ? `.${toBase36(cursor.unsentUs)}` : ''));
+  // Older gateways stop reading at the dot. The width is fixed, because a USER may not learn of the writes behind these.
+  const writeTimes = [cursor.horizonUs, cursor.unsentUs].filter((part) => part !== undefined);
+  times.push(writeTimes.map((timeUs) => toBase36(timeUs).padStart(10, '0')).join('.'));
   const header = [2, cursor.epoch, cursor.staleAtMs].filter((part) => part !== undefined);
   return [header.map(toBase36).join('.'), ...times, ...points].join(';');
 }
