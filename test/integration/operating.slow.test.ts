@@ -118,11 +118,10 @@ test(
     await eventually(async () => expect(await run('status')).toContain(advice), waitMs);
     expect(await run('migrate', '--config', configFile)).not.toContain('locked out');
     expect(await run('migrate', '--config', configFile, '--finalize')).toContain('locked out');
-    // The builder's sweep runs once a minute.
-    while ((await run('status')).includes(advice)) await systemClock.sleep(1_000);
+    await eventually(async () => expect(await run('status')).not.toContain('converted'), waitMs);
     expect(await run('status')).toContain('replica-4: holds no data');
   },
-  2 * waitMs,
+  waitMs,
 );
 
 test(

@@ -63,8 +63,8 @@ export function createFeed(deps: FeedDeps): RunningFeed {
         clock,
         limits: settings,
         first,
-        successor: (next) =>
-          createSubscription(shared, { caller, keyspace: next, args, isSuccessor: true }),
+        successor: (next, replacement) =>
+          createSubscription(shared, { caller, keyspace: next, args, replacement }),
         onClose() {
           stopWatching();
           followers.delete(follower);

@@ -4,33 +4,44 @@ import { createLog, type Log } from '../../../base/runtime/log.ts';
 import { type Flags, integerFlag } from '../args.ts';
 import { loadConfig } from '../config-file.ts';
 import type { CliContext } from '../context.ts';
-import { openDatabases, resolveDatabases } from '../databases.ts';
+import { openDatabases, resolveDatabases, type Databases } from '../databases.ts';
 import { fenceOlderGateways } from '../../../data/metadata/keyspaces/older-gateways.ts';
+import { configuredTenants } from '../../assembly/bootstrap.ts';
 
 /** Runs `quorate migrate` on all replicas concurrently. One failure does not stop the others. */
 export async function migrateCommand(flags: Flags, ctx: CliContext): Promise<number> {
-  const config = loadConfig(flags, ctx.env);
+  const config = flags['data-dir'] === undefined ? loadConfig(flags, ctx.env) : undefined;
+  const databases = config
+    ? { ...config, tenants: configuredTenants(config) }
+    : resolveDatabases(flags, ctx);
+  const finalizes = flags['finalize'] === true;
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 3_600_000 }) ?? 60_000;
-  const log = createLog(config.logLevel);
-  for (const warning of configWarnings(config, {})) log.warn(warning);
+  const log = createLog(config?.logLevel ?? 'warn');
+  for (const warning of config ? configWarnings(config, {}) : []) log.warn(warning);
   const results = await Promise.allSettled(
-    config.replicas.map(async ({ id, url }) => {
+    databases.replicas.map(async ({ id, url }) => {
       const applied = await migrate(url, { replica: id, log, timeoutMs });
       ctx.print(
         `${id}: ${applied.length === 0 ? 'up to date' : `applied ${applied.join(', ')}`}\n`,
       );
     }),
   );
-  const failures = results.filter((result) => result.status === 'rejected');
-  if (failures.length > 0)
-    throw new Error(failures.map(({ reason }) => (reason as Error).message).join('\n'));
-  if (flags['finalize'] === true) await finalizeUpgrade(flags, ctx, timeoutMs);
+  const problems = results.flatMap((result) =>
+    result.status === 'rejected' ? (result.reason as Error).message : [],
+  );
+  if (problems.length > 0 && finalizes) problems.push('The upgrade was not finalized.');
+  if (problems.length > 0) throw new Error(problems.join('\n'));
+  if (finalizes) await finalizeUpgrade(databases, ctx, timeoutMs);
   return 0;
 }
 
 /** Gateways notice the lockout, and then convert the indexes that earlier releases have built. */
-async function finalizeUpgrade(flags: Flags, ctx: CliContext, timeoutMs: number): Promise<void> {
-  const { assembled } = await openDatabases(resolveDatabases(flags, ctx), ctx, timeoutMs);
+async function finalizeUpgrade(
+  databases: Databases,
+  ctx: CliContext,
+  timeoutMs: number,
+): Promise<void> {
+  const { assembled } = await openDatabases(databases, ctx, timeoutMs);
   try {
     await fenceOlderGateways(
       assembled.deps,
@@ -38,7 +49,9 @@ async function finalizeUpgrade(flags: Flags, ctx: CliContext, timeoutMs: number)
       'finalize the upgrade',
       'decodings',
     );
-    ctx.print('Gateways of earlier releases are locked out.\n');
+    ctx.print(
+      'Gateways of earlier releases are locked out. The others convert the indexes of models in the background.\n',
+    );
   } finally {
     await assembled.close();
   }

@@ -59,10 +59,11 @@ export const maintenanceCommands = {
   migrate: {
     summary: 'Apply schema migrations to every database',
     description: [
-      'A failure on one database does not stop the others. --config or QUORATE_CONFIG is required.',
+      'A failure on one database does not stop the others. --config, QUORATE_CONFIG or --data-dir is required.',
     ],
     options: {
       config,
+      'data-dir': { value: 'DIR', help: 'Use the running local cluster in this directory' },
       finalize: {
         help: 'Then lock out the gateways of earlier releases, which rules out a rollback',
       },

@@ -5,12 +5,15 @@ import type { ChangeEvent } from '../change-event.ts';
 import { generationOf } from './generations.ts';
 import type { MoveStep } from './moves.ts';
 import type { Subscription } from '../subscription/subscription.ts';
+import type { Replacement } from '../subscription/contract.ts';
 
 /** A subscription to one generation of a keyspace. */
 export interface Generation {
   readonly subscription: Pick<Subscription<ChangeEvent>, 'queue' | 'start' | 'onMove'>;
   /** Returns an error if the subscription cannot continue under these settings of its generation. */
   readonly check?: (keyspace: Keyspace) => Error | undefined;
+  /** Returns true if a successor must take over under these settings. */
+  readonly isOutdated?: (keyspace: Keyspace) => boolean;
   /** Follows the keys to their current replicas. `step` is set if data may have moved since the last call. */
   readonly relocate: (step?: MoveStep) => void;
   /** The latest known settings of this generation. */
@@ -34,7 +37,7 @@ interface FollowerOptions {
   readonly limits: FollowerLimits;
   readonly first: Generation;
   /** Creates a subscription that starts with a gap. Throws if the new keyspace does not allow its level or lacks its index. */
-  readonly successor: (keyspace: Keyspace) => Generation;
+  readonly successor: (keyspace: Keyspace, replacement: Replacement) => Generation;
   readonly onClose: () => void;
 }
 
@@ -47,7 +50,7 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
   #current: Generation;
   /** The successor, while it waits for the replicas. */
   #starting: Generation | undefined;
-  /** When the drop was noticed, and the storage name of the keyspace that has taken the name since. */
+  /** When the drop or conversion was noticed, and the storage name of the keyspace that has taken the name since. */
   #dropped: { readonly atMs: number; successor: string | undefined } | undefined;
   #isClosed = false;
 
@@ -62,7 +65,7 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
     if (found?.storageName === current.storageName) this.#adopt(found);
     // A lagging replica can report an earlier generation.
     else if (!this.#starting && (!found || generationOf(found) > generationOf(current)))
-      this.#handleDrop(found);
+      this.#replaceWhenDue(found, 'replaced');
   }
 
   relocate(step: MoveStep | undefined): void {
@@ -104,9 +107,11 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
       this.#current.relocate();
     const error = this.#current.check?.(found);
     if (error) this.#current.subscription.queue.fail(error);
+    else if (!this.#starting && this.#current.isOutdated?.(found))
+      this.#replaceWhenDue(found, 'converted');
   }
 
-  #handleDrop(found: Keyspace | undefined): void {
+  #replaceWhenDue(found: Keyspace | undefined, replacement: Replacement): void {
     const { clock, limits } = this.#options;
     const nowMs = clock.monotonicMs();
     const successor = found?.storageName;
@@ -116,15 +121,15 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
     this.#dropped.successor = successor;
     const waitedMs = nowMs - this.#dropped.atMs;
     if (waitedMs < (found?.isBeingRestored ? limits.restoreMs : limits.replaceMs)) return;
-    this.#switchTo(found).catch((error: unknown) => {
+    this.#switchTo(found, replacement).catch((error: unknown) => {
       const cause = error instanceof Error ? error : new Error(String(error));
       this.#current.subscription.queue.fail(cause);
     });
   }
 
-  async #switchTo(found: Keyspace | undefined): Promise<void> {
+  async #switchTo(found: Keyspace | undefined, replacement: Replacement): Promise<void> {
     if (!found) throw keyspaceNotFound(this.#current.keyspace.name);
-    const next = this.#options.successor(checkOpen(found));
+    const next = this.#options.successor(checkOpen(found), replacement);
     this.#starting = next;
     // The stream is live already, so the subscriber needs no opening bookmark.
     const isLive = await next.subscription.start(this.#options.limits.readyMs, { bookmark: false });

@@ -139,7 +139,7 @@ export class LiveQuery<T> implements Subscriber {
   }
 
   async #seed(run: QueryRun, plan: RunPlan): Promise<void> {
-    const { clock, limits, log, isReplacement } = this.#options;
+    const { clock, limits, log, replacement } = this.#options;
     const first = Math.min(pageSizes.seed, limits.maxSeedKeys);
     let [after, count]: [string | undefined, number] = [undefined, 0];
     try {
@@ -157,7 +157,7 @@ export class LiveQuery<T> implements Subscriber {
       } while (after !== undefined && count < limits.maxSeedKeys);
       if (after !== undefined) run.results.markSeedIncomplete();
     } catch (error) {
-      const isSubscribing = plan.onOpen !== undefined && !isReplacement;
+      const isSubscribing = plan.onOpen !== undefined && !replacement;
       if (error instanceof QueueFullError || (isSubscribing && !isUnavailable(error))) throw error;
       if (this.queue.closed) return;
       log.warn({ reason: toError(error).message }, 'live query failed to read its keys');

@@ -18,3 +18,14 @@ export function droppedIndexError(
   const message = `Index "${name}" of keyspace "${latest.name}" ${event}.`;
   return badInput(message, 'index', { value: name });
 }
+
+/** Returns true if a conversion has started or ended since `known`. It moves keys in the index without logging them. */
+export function isConvertedSince(
+  { name }: IndexDefinition,
+  { known, latest }: { known: Keyspace; latest: Keyspace },
+): boolean {
+  const [before, current] = [findIndex(known, name), findIndex(latest, name)];
+  if (!before || !current || (latest.indexVersion ?? 0) < (known.indexVersion ?? 0)) return false;
+  if (before.isConverting && !current.isConverting) return true;
+  return before.decodings?.join() !== current.decodings?.join();
+}

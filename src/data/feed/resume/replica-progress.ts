@@ -40,6 +40,7 @@ export const gapReasons: Readonly<Record<string, string>> = {
   region:
     'The cursor was issued at LOCAL_QUORUM in another region, which may hold different changes.',
   replaced: 'The keyspace was restored from a backup, or dropped and created again.',
+  converted: 'The index now reads some values differently, which may change the result.',
   slow: 'The subscriber was too slow, so its queued events were dropped.',
   moved:
     'Data moved to other replicas. Changes that were not fully confirmed before the move are not delivered.',

@@ -52,8 +52,8 @@ export interface CommonOptions {
   readonly hasMovedSince: (epoch: number) => boolean;
   /** True if the logs that the subscription reads have every change since its cursor, wherever the keys have moved. */
   readonly readsFormerLogs: boolean;
-  /** True if the subscriber was following another keyspace with the same name. */
-  readonly isReplacement: boolean;
+  /** Set if the subscriber has been following another generation of the keyspace, or another form of its index. */
+  readonly replacement: Replacement | undefined;
   /** The key of `gapReasons` for a cursor that has none of the subscription's replicas. Default: `foreign`. */
   readonly foreignGap?: 'region' | undefined;
   /** Whether the directory no longer has this generation of the keyspace. */
@@ -68,12 +68,14 @@ export interface LookupResult {
 
 /** Returns the key of `gapReasons` for the gap with which a subscription must start, if any. */
 export function openingGap(options: CommonOptions): string | undefined {
-  const { holders, after, isReplacement, hasMovedSince, foreignGap = 'foreign' } = options;
-  if (isReplacement) return 'replaced';
+  const { holders, after, replacement, hasMovedSince, foreignGap = 'foreign' } = options;
+  if (replacement) return replacement;
   if (!after) return undefined;
   if (!options.readsFormerLogs && hasMovedSince(after.epoch)) return 'moved';
   return holders.replicas.some((replica) => after.points.has(replica)) ? undefined : foreignGap;
 }
+
+export type Replacement = 'replaced' | 'converted';
 
 /** The effect of a new topology on one subscription. */
 export interface Relocation extends HolderChange {

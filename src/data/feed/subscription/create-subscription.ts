@@ -25,7 +25,7 @@ import type { Hub } from '../hub/hub.ts';
 import { Holders } from '../keyspaces/holders.ts';
 import type { Generation } from '../keyspaces/keyspace-follower.ts';
 import { LiveQuery } from '../live/live-query.ts';
-import { droppedIndexError } from '../live/query-index.ts';
+import { droppedIndexError, isConvertedSince } from '../live/query-index.ts';
 import { QueryReader } from '../live/query-reader.ts';
 import { createLookup, detectingErasure } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
@@ -42,7 +42,7 @@ import {
 } from '../selector.ts';
 import { transactionOf } from '../transaction-of.ts';
 import { Subscription } from './subscription.ts';
-import type { CommonOptions, SubscriptionOptions } from './contract.ts';
+import type { CommonOptions, Replacement, SubscriptionOptions } from './contract.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
 
 export interface SharedFeedState {
@@ -62,8 +62,8 @@ interface SubscriptionRequest {
   readonly caller: Caller;
   readonly keyspace: Keyspace;
   readonly args: ChangesArguments;
-  /** True if the subscriber has been following an earlier keyspace with this name. */
-  readonly isSuccessor?: boolean;
+  /** Set if it takes over from an open subscription. */
+  readonly replacement?: Replacement;
 }
 
 /** Creates a subscription to one generation of a keyspace, without starting it. Throws if the arguments are invalid. */
@@ -78,7 +78,7 @@ export function createSubscription(
   const requested = feedLevelOf(keyspace, args);
   const selector = selectorOf(request);
   const resumed = resumedCursor(deps, request, selector);
-  const after = resumed === 'replaced' ? replayCursor(clock.nowMs(), epoch()) : resumed;
+  const after = typeof resumed === 'string' ? replayCursor(clock.nowMs(), epoch()) : resumed;
   const holders = new Holders(deps, keyspace, selector);
   const level = servingLevel(deps, holders, { requested, after });
   const isLocal = staysLocal(deps, keyspace, level);
@@ -102,7 +102,7 @@ export function createSubscription(
     epoch,
     hasMovedSince,
     readsFormerLogs: level === 'ONE' && keepFormerHolders(deps, holders, { after, hasMoved }),
-    isReplacement: resumed === 'replaced',
+    replacement: typeof resumed === 'string' ? resumed : undefined,
     foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
     isDropped: async () => (await store.keyspace(caller, name))?.storageName !== storageName,
   };
@@ -118,6 +118,9 @@ export function createSubscription(
       (selection && droppedIndexError(selection.index, { known: keyspace, latest: found })) ??
       (level === requested ? undefined : cannotStayRaisedError(deps, found, holders)) ??
       (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
+    isOutdated: (found) =>
+      selection !== undefined &&
+      isConvertedSince(selection.index, { known: keyspace, latest: found }),
     relocate(step) {
       const { added, dropped } = holders.update(latest(), level === 'ONE');
       // Copies are not logged, so a state that waits for more reports would wait forever. At ONE, nothing is lost if the
@@ -261,10 +264,10 @@ export function resumedEpoch(deps: FeedDeps, request: SubscriptionRequest): numb
 
 function resumedCursor(
   { signer }: FeedDeps,
-  { keyspace, args: { after }, isSuccessor }: SubscriptionRequest,
+  { keyspace, args: { after }, replacement }: SubscriptionRequest,
   selector: Selector,
-): FeedCursor | 'replaced' | undefined {
-  if (isSuccessor) return 'replaced';
+): FeedCursor | Replacement | undefined {
+  if (replacement) return replacement;
   if (typeof after !== 'string') return undefined;
   return verifyFeedCursor(signer, after, { keyspace, selector });
 }

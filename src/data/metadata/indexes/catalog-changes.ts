@@ -85,10 +85,21 @@ export function withDecodings(
   };
   const indexes = catalog.indexes.map((index) => {
     const decodings = modelIndexes.includes(index.name) ? index.fields.map(decodingOf) : undefined;
-    return decodings?.join() === index.decodings?.join() ? index : { ...index, decodings };
+    if (decodings?.join() === index.decodings?.join()) return index;
+    return { ...index, decodings, ...(index.isReady && ({ isConverting: true } as const)) };
   });
   if (indexes.every((index, at) => index === catalog.indexes[at])) return undefined;
   return { version: versionAfter(catalog.version, nowMs), indexes };
+}
+
+/** Records that every member has built `builtVersion`. Returns undefined if nothing changes. */
+export function withConverted(
+  { version, indexes }: CatalogRecord,
+  builtVersion: number,
+): CatalogRecord | undefined {
+  if (version !== builtVersion || !indexes.some(({ isConverting }) => isConverting))
+    return undefined;
+  return { version, indexes: indexes.map(({ isConverting: _, ...index }) => index) };
 }
 
 /** Keeps the version, because terms do not depend on readiness. Returns undefined if nothing changes. */

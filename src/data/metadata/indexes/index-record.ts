@@ -9,6 +9,8 @@ export interface Index extends IndexDefinition {
   readonly rebuiltAt?: number | undefined;
   /** Set if users could write the indexed list before the index existed. The build then fails if a list is too long. */
   readonly checksLists?: true | undefined;
+  /** Set while some replica may still have entries from before the `decodings` changed. */
+  readonly isConverting?: true | undefined;
   /** Set if the build found values that break the index. It is then not enforced, and never ready. */
   readonly failure?: IndexFailure | undefined;
 }

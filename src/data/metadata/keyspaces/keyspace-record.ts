@@ -103,6 +103,7 @@ const indexSchema = z.object({
     .optional(),
   isReady: z.boolean(),
   rebuiltAt: z.int().optional(),
+  isConverting: z.literal(true).optional(),
   checksLists: z.literal(true).optional(),
   failure: z
     .object({ violations: z.array(violationSchema).readonly(), hasMore: z.boolean() })

@@ -79,15 +79,17 @@ export function schemaAdvice(
 }
 
 function upgradeAdvice(keyspaces: readonly Keyspace[]): readonly HealthAdvice[] {
-  const affected = keyspaces.find(({ model, indexes = [], modelIndexes = [] }) => {
+  const texts = keyspaces.flatMap(({ tenant, name, model, indexes = [], modelIndexes = [] }) => {
     const older = indexes.filter(
-      ({ name, decodings }) => !decodings && modelIndexes.includes(name),
+      (index) => modelIndexes.includes(index.name) && (index.isConverting ?? !index.decodings),
     );
-    return indexedFields(model, older, ['Float']).length > 0;
+    if (indexedFields(model, older, ['Float']).length === 0) return [];
+    const step = older.some(({ isConverting }) => isConverting)
+      ? 'That is in progress, and needs every replica.'
+      : 'Once you no longer need a rollback, run "quorate migrate --finalize" with --config or --data-dir.';
+    return `Queries of model ${name} of ${labelOf(tenant)} can miss a number with more digits than a double, until its indexes are converted. ${step}`;
   });
-  if (!affected) return [];
-  const text = `Some indexes, such as one of model ${affected.name} of ${labelOf(affected.tenant)}, still compare long numbers as earlier releases do. Once you no longer need a rollback, run "quorate migrate --finalize".`;
-  return [{ text }];
+  return limited(texts, 'unconverted model', 'unconverted models');
 }
 
 function describePreparation(keyspace: Keyspace, push: PushCondition | undefined): string {

@@ -72,7 +72,10 @@ export class CatalogChecks {
     replicas: readonly GuardedReplica[],
     known: Set<string>,
   ): Promise<boolean> {
-    if (indexes.some(({ isReady, failure }) => !isReady && !failure)) return false;
+    if (
+      indexes.some(({ isReady, failure, isConverting }) => isConverting ?? (!isReady && !failure))
+    )
+      return false;
     const options = deadlineIn(this.#deps.clock, callTimeoutMs);
     await Promise.allSettled(
       replicas.map(async (replica) => {

@@ -13,6 +13,7 @@ import type { ClaimCleaner } from '../unique/claim-cleaner.ts';
 import { CatalogChecks, historyOf, maxConcurrentChecks } from './catalog-checks.ts';
 import { readBuildStatus } from './index-status.ts';
 import { KeyspaceBuild, type KeyspaceBuildDeps } from './keyspace-build.ts';
+import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 
 export interface IndexBuildSettings {
   /** Keys per page of a backfill or a verification. */
@@ -54,7 +55,8 @@ const reportTimeoutMs = 2_000;
  * Keeps the replicas' indexes in line with the directory. Every gateway runs a builder.
  *
  * A build starts when this gateway changes a catalog, or when a request finds a replica without an index. A sweep
- * catches the rest: the gateway on duty runs it periodically, and whenever a replica comes back, joins or is replaced.
+ * catches the rest: the gateway on duty runs it periodically, when older gateways are locked out, and whenever a replica
+ * comes back, joins or is replaced.
  */
 export class IndexBuilder {
   readonly #deps: IndexBuilderDeps & KeyspaceBuildDeps;
@@ -70,6 +72,7 @@ export class IndexBuilder {
   /** The catalogs that these joining replicas have built. A move that is retried then continues with the others. */
   #prepared = { replicas: '', catalogs: new Set<string>() };
   #lastSweepMs = -Infinity;
+  #canDecode = false;
   #isStopped = false;
 
   constructor(deps: IndexBuilderDeps) {
@@ -185,6 +188,9 @@ export class IndexBuilder {
     this.#reachable = new Map(reachable.map(({ id, incarnation }) => [id, incarnation]));
     if (reachable.some(({ id, incarnation }) => !before.has(id) || before.get(id) !== incarnation))
       this.#lastSweepMs = -Infinity;
+    const canDecode = isFenced(cluster, 'decodings');
+    if (canDecode && !this.#canDecode) this.#lastSweepMs = -Infinity;
+    this.#canDecode = canDecode;
     const elapsedMs = coordinator.clock.monotonicMs() - this.#lastSweepMs;
     const isDue = settings.sweepEveryMs > 0 && elapsedMs >= settings.sweepEveryMs;
     return isDue && coordinator.duty.isOnDuty;

@@ -16,6 +16,7 @@ import type { ClaimBuilder } from '../unique/claim-builder.ts';
 import { runBackfill, type BackfillDeps } from './backfill.ts';
 import {
   withBuildResult,
+  withConverted,
   withReady,
   withVersionAbove,
 } from '../../metadata/indexes/catalog-changes.ts';
@@ -290,6 +291,7 @@ export class KeyspaceBuild {
   #markReady(): Promise<void> {
     this.#marking = this.#marking
       .then(() => this.#recordReady())
+      .then(() => this.#recordConverted())
       .catch((error: unknown) => this.#logFailure(error));
     return this.#marking;
   }
@@ -316,6 +318,15 @@ export class KeyspaceBuild {
       this.#markedIds.add(id);
       if (changed) coordinator.log.info({ ...this.#logFields, index: name }, 'index is ready');
     }
+  }
+
+  async #recordConverted(): Promise<void> {
+    const { cluster, directory } = this.#deps;
+    if (!this.#keyspace.indexes?.some(({ isConverting }) => isConverting)) return;
+    if (!cluster.members.every((replica) => this.#buildOn(replica).isDone)) return;
+    await directory.changeCatalog(this.#keyspace, (latest) =>
+      withConverted(latest, this.catalog.version),
+    );
   }
 
   async #checkKeys(indexes: readonly Index[]): Promise<void> {

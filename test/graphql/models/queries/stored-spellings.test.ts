@@ -48,6 +48,43 @@ test.each([
   ),
 );
 
+test.each([false, true])(
+  'a subscription follows the conversion of its index (a replica is down: %s)',
+  (isDown) =>
+    withModels(
+      model('Item', index, 'Float'),
+      async ({ world, compiled, put, follow }) => {
+        const { directory, indexBuilder } = world.gateways[0].assembled;
+        await put('Item', 'a', `{"group":"g","n":${long}}`);
+        const events = await follow(
+          'subscription { itemsChanged(where: { group: { eq: "g" }, n: { eq: 0.1 } }) { __typename } }',
+        );
+        const next = async () => (await events.next()).event.__typename;
+        await directory.changeForPush('t', 'Item', (record) => ({
+          ...record,
+          version: record.version + 1,
+          settings: { ...record.settings, model: compiled.models[0].shape, modelIndexes: ['byN'] },
+        }));
+        if (isDown) world.servers[0].crash();
+        await indexBuilder.sweep();
+        expect(await next()).toBe('FeedGap');
+        expect(schemaAdvice([], await directory.list('t'))).toHaveLength(Number(isDown));
+        if (isDown) {
+          world.servers[0].recover();
+          await world.sleep(10_000);
+          await indexBuilder.sweep();
+          expect(await next()).toBe('FeedGap');
+        }
+        await world.sleep(30_000);
+        expect(schemaAdvice([], await directory.list('t'))).toEqual([]);
+        await put('Item', 'a', { group: 'g', n: 7 });
+        expect(await next()).toBe('ItemLeft');
+        await events.close();
+      },
+      { validatesWrites: false },
+    ),
+);
+
 const found = async ({ run }, n) =>
   (await run(`{ find(keyspace: "Item", index: "byN", equal: [null, ${n}]) { nodes { key } } }`))
     .nodes;
