@@ -27,6 +27,11 @@ test.each([
   ['我喜欢猫。iPhone手机', ['猫', '喜', '喜欢猫', '猫 iph', 'iphone手'], ['欢喜', '我猫', '猫手']],
   ['ガラスのＰＣ𠮷田', ['ガラス', 'ｶﾞﾗｽ', 'pc', '𠮷'], ['カラス']],
   ['서울의 날씨', ['서울 날씨'], ['울서']],
+  [
+    '대한민국 만세',
+    ['ㅎ', '하', '한', '한ㅁ', '한미', '민국 마'],
+    ['ㅂ', '허', '할', '한ㄱ', '하 만세'],
+  ],
   ['ฉันกินข้าว', ['ข้าว', 'กิน'], ['ขาว', 'กัน']],
   ['काम हिन्दी', ['काम हि'], ['कम', 'दी']],
   ['שָׁלוֹם مُحَمَّـد', ['שלום محمد'], []],
@@ -45,7 +50,7 @@ test('accents and words never change, because stored terms and claims depend on 
     digest.update(`${foldAccents(text)} ${wordsOf(text)}`, 'utf16le');
   }
   expect(digest.digest('hex')).toBe(
-    '53c00fc7cc66d22584fea87f93f2acfededfad7e51fd315e40630cb403697c0d',
+    '5d03d540ef5fe4275e2150f8c3b0841bd50bb77cad79b7734475fd9a612eb7ca',
   );
 });
 
@@ -56,7 +61,7 @@ test('the client removes the same accents', () => {
 
 test('any text folds once, finds itself, and is searched alike by the client', () => {
   const unit = fc.constantFrom(
-    ...Array.from("aAéǾßиЙᾳ1 '’-猫𠮷。カｶﾞ가ก้क\u093c\u0301\u0306\u034f\u3099\u11a8\u00ad"),
+    ...Array.from("aAéǾßиЙᾳ1 '’-猫𠮷。カｶﾞ가각ㄱก้क\u093c\u0301\u0306\u034f\u3099\u11a8\u00ad"),
   );
   const textOf = (maxLength) => fc.string({ unit, maxLength });
   fc.assert(
@@ -72,7 +77,7 @@ test('any text folds once, finds itself, and is searched alike by the client', (
 });
 
 test('the shortcut for one start finds the same words as splitting the whole text', () => {
-  const unit = fc.constantFrom(..."aabÉß'’  -\n\u00ad\u0301東京𠀀𐐀Ａ", 'abababab');
+  const unit = fc.constantFrom(..."aabÉß'’  -\n\u00ad\u0301東京한ㅎ𠀀𐐀Ａ", 'abababab');
   const property = fc.property(fc.string({ unit, maxLength: 30 }), fc.nat(12), (text, length) => {
     const words = wordsOf(text);
     for (const start of ['b', ...words.map((word) => word.slice(0, length))])

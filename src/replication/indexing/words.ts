@@ -9,7 +9,7 @@ import { wordCharacters } from './word-tables.generated.ts';
 export interface Search {
   /** Distinct whole words. */
   readonly words: readonly string[];
-  /** The start of a word. Undefined if the search is empty, or ends in a script that is split into pairs. */
+  /** The start of a word. Undefined if the search is empty, or ends in a finished character of a paired script. */
   readonly prefix: string | undefined;
 }
 
@@ -25,7 +25,10 @@ export function wordsOf(text: string): readonly string[] {
 export function wordsStartingWith(text: string, start: string): readonly string[] {
   const folded = fold(text);
   // Any first characters will do, and a long search string could take quadratic time.
-  const parts = [start.slice(0, 8), "'"].flatMap((sought) => partsWith(folded, sought));
+  // The text has whole syllables where a word has their letters.
+  const parts = [start.slice(0, 8).replace(/[\u1100-\u11ff].*/, ''), "'"].flatMap((sought) =>
+    partsWith(folded, sought),
+  );
   return split([...new Set(parts)].join(' ')).filter((word) => word.startsWith(start));
 }
 
@@ -44,7 +47,8 @@ function partsWith(text: string, sought: string): readonly string[] {
 function split(folded: string): readonly string[] {
   const words = new Set<string>();
   for (const run of new Set(runsOf(folded))) {
-    if (isPaired(run)) for (const word of [...Array.from(run), ...pairsOf(run)]) words.add(word);
+    if (isPaired(run))
+      for (const word of [...Array.from(run), ...pairsOf(run)]) words.add(spelled(word));
     else if (!run.includes("'")) words.add(run);
     else for (const word of [...run.split("'"), run.replaceAll("'", '')]) words.add(word);
   }
@@ -56,8 +60,9 @@ export function parseSearch(text: string): Search {
   const runs = runsOf(fold(text))
     .flatMap((run) => run.split("'"))
     .filter((run) => run !== '');
-  const prefix = isPaired(runs.at(-1) ?? '') ? undefined : runs.pop();
-  const words = runs.flatMap((run) => (isPaired(run) ? pairsOf(run) : [run]));
+  const words = runs.flatMap((run) => (isPaired(run) ? pairsOf(run).map(spelled) : [run]));
+  const isFinished = isPaired(runs.at(-1) ?? '') && !openSyllable.test(words.at(-1) ?? '');
+  const prefix = isFinished ? undefined : words.pop();
   return { words: [...new Set(words)], prefix };
 }
 
@@ -68,6 +73,14 @@ export function parseSearch(text: string): Search {
 export function indexedPartOf(word: string): string {
   return word.length <= 32 ? word : Array.from(word.slice(0, 64)).slice(0, 32).join('');
 }
+
+/** Splits Korean syllables into their letters, so that a half-typed one is a prefix. */
+function spelled(word: string): string {
+  return word.replace(/[\u3131-\u3163\uac00-\ud7a3]+/g, (hangul) => hangul.normalize('NFKD'));
+}
+
+/** Matches a `spelled` word whose last syllable has no final consonant yet. */
+const openSyllable = /[\u1100-\u1175]$/;
 
 /** A single character stands for itself. */
 function pairsOf(run: string): readonly string[] {

@@ -19,7 +19,7 @@ const unindexed = (query) => JSON.parse(JSON.stringify(query).replaceAll('"title
 const long = 'z'.repeat(32);
 
 function task(n) {
-  const extra = { 7: 'Ráre rarely', 8: '東京都', 9: long + (n % 200) }[n % 100] ?? '';
+  const extra = { 7: 'Ráre rarely', 8: '東京都 한국', 9: long + (n % 200) }[n % 100] ?? '';
   const title = `Everywhere even${n % 2} e${n} ${extra}`;
   const owner = n % 40 === 7 ? 'ada' : 'bob';
   return { title, copy: title, owner, rank: (n * 7) % 400, body: n === 5 ? 'rare' : null };
@@ -65,6 +65,7 @@ test('a search has the same result with its index, and never costs much more', (
         [{ filter: search('rar'), order: '-rank' }, 4],
         [{ filter: search('rar'), isCount: true }, 4],
         [{ filter: search('東京') }, 4],
+        [{ filter: search('한ㄱ') }, 4],
         [{ filter: search(`${long}109`), isCount: true }, 4],
         [{ filter: or(search('rare'), search('rare', 'body')) }, 5],
         [{ filter: or(search('rare'), eq('rank', 0)) }, 5],

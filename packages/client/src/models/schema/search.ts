@@ -11,16 +11,22 @@ const ignored = /[\ufe00-\ufe0f\u{e0100}-\u{e01ef}\u00ad\u0640\u2060\u200c\u200d
 export function compileSearch(search: string): (text: string) => boolean {
   const runs = runsOf(search).flatMap((run) => run.match(/[^']+/g) ?? []);
   if (runs.length === 0) return () => true;
-  const prefix = paired.test(runs.at(-1) ?? '') ? '' : (runs.pop() ?? '');
-  const words = runs.flatMap((run) => (paired.test(run) ? pairsOf(run) : [run]));
+  const words = runs.flatMap((run) => (paired.test(run) ? pairsOf(run).map(spelled) : [run]));
+  const isFinished = paired.test(runs.at(-1) ?? '') && !/[\u1100-\u1175]$/.test(words.at(-1) ?? '');
+  const prefix = isFinished ? '' : (words.pop() ?? '');
   return (text) => {
     const own = runsOf(text).flatMap((run) =>
       paired.test(run)
-        ? [...Array.from(run), ...pairsOf(run)]
+        ? [...Array.from(run), ...pairsOf(run)].map(spelled)
         : [...run.split("'"), run.replaceAll("'", '')],
     );
     return words.every((word) => own.includes(word)) && own.some((word) => word.startsWith(prefix));
   };
+}
+
+/** Splits Korean syllables into their letters, so that a half-typed one is a prefix. */
+function spelled(word: string): string {
+  return word.replace(/[\u3131-\u3163\uac00-\ud7a3]+/g, (hangul) => hangul.normalize('NFKD'));
 }
 
 function pairsOf(run: string): readonly string[] {
