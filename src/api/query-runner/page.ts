@@ -4,6 +4,7 @@ import { orderings, scansWords, type Plan } from '../../data/queries/plan.ts';
 import { frontierOf, hasShortTerms, placeOf } from '../../data/queries/scan-places.ts';
 import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
+import { LazyEdge } from '../../data/service/read/lazy-edge.ts';
 import { shownBytesOf } from '../../data/service/records/shown-size.ts';
 import type { Entry, Page } from '../../data/service/store.ts';
 import { digestOf, type Position, type QueryCursors } from './cursors.ts';
@@ -215,11 +216,11 @@ export class PageTask implements Task {
     };
   }
 
-  #edges(): QueryEdge[] {
+  #edges(): LazyEdge<PageRequest>[] {
     const entries =
       this.#whole?.entries ??
       this.#collector.items.map(({ content }) => content).filter((one) => one !== undefined);
-    return entries.map((entry) => new QueryEdge(entry, this.#request));
+    return entries.map((entry) => new LazyEdge(entry, this.#request, cursorOf));
   }
 
   #unfinished() {
@@ -304,18 +305,6 @@ function firstSizeOf(plan: Plan, { offset, limit }: PageSize): number | undefine
   return Math.min(size, Math.max(10, Math.ceil((2 * size) / scans.length)), maxPageSize);
 }
 
-/** Signs its cursor lazily, because most operations select only the last one, if any. */
-class QueryEdge {
-  readonly entry: Entry;
-  readonly #request: PageRequest;
-
-  constructor(entry: Entry, request: PageRequest) {
-    this.entry = entry;
-    this.#request = request;
-  }
-
-  get cursor(): string {
-    const { cursors, order, model } = this.#request;
-    return cursors.sign({ mark: order.keyOf(toRow(model.shape, this.entry)) });
-  }
+function cursorOf({ cursors, order, model }: PageRequest, entry: Entry): string {
+  return cursors.sign({ mark: order.keyOf(toRow(model.shape, entry)) });
 }

@@ -7,6 +7,7 @@ import { planWithRules } from '../../data/queries/rule-plan.ts';
 import { SortOrder } from '../../data/queries/sort-order.ts';
 import type { PageArguments } from '../../data/service/indexes/index-api.ts';
 import type { Call, Entry, RangeResult, ReadableRecords, Store } from '../../data/service/store.ts';
+import { LazyEdge } from '../../data/service/read/lazy-edge.ts';
 import { QueryCursors } from './cursors.ts';
 
 /** Returns undefined for other roles than USER, and while a push has given the keyspace other fields than the model. */
@@ -59,7 +60,7 @@ export async function readOwnRecords(
   // A short page continues from its last record. Only a range's cursor can continue without one.
   if (!found || isEmptyShortPage(found)) return undefined;
   const { startCursor: _start, endCursor: _end, edges, ...rest } = found;
-  return { ...rest, edges: edges.map(({ entry }) => new RangeEdge(entry, readable)) };
+  return { ...rest, edges: edges.map(({ entry }) => new LazyEdge(entry, readable, cursorOf)) };
 }
 
 export function isEmptyShortPage({ edges, startCursor, endCursor }: RangeResult): boolean {
@@ -72,17 +73,4 @@ function unlessRefused(error: unknown): undefined {
   if (code !== 'LIMIT_EXCEEDED' && code !== 'FORBIDDEN') throw error;
 }
 
-/** Signs its cursor lazily, because most operations select only the last one, if any. */
-class RangeEdge {
-  readonly entry: Entry;
-  readonly #readable: ReadableRecords;
-
-  constructor(entry: Entry, readable: ReadableRecords) {
-    this.entry = entry;
-    this.#readable = readable;
-  }
-
-  get cursor(): string {
-    return this.#readable.cursorAt(this.entry.key);
-  }
-}
+const cursorOf = (readable: ReadableRecords, { key }: Entry): string => readable.cursorAt(key);

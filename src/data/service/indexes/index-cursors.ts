@@ -8,7 +8,7 @@ import type { Signer } from '../signing/signer.ts';
 import type { Entry } from '../store.ts';
 import type { IndexPlace, IndexQuery } from './index-api.ts';
 
-/** Signs its cursor lazily, like `Edge`. */
+/** Signs its cursor lazily, like `LazyEdge`. */
 export class IndexEdge {
   readonly entry: Entry;
   readonly #position: string;

@@ -21,6 +21,7 @@ import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import { toEntry, withoutValues } from '../entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { verifyCursor, signCursor } from '../signing/signed-values.ts';
+import { LazyEdge } from './lazy-edge.ts';
 import { readLeadingRanges } from './leading-ranges.ts';
 import { type Reader, type ReadOptions, mayTrim } from './reader.ts';
 import { withPageErrors } from './session-errors.ts';
@@ -37,20 +38,8 @@ interface RangeDeps {
   readonly cache: ReadCache;
 }
 
-/** Signs its cursor lazily, because most operations select only the last one, if any. */
-export class Edge {
-  readonly entry: Entry;
-  readonly #signer: Signer;
-
-  constructor(entry: Entry, signer: Signer) {
-    this.entry = entry;
-    this.#signer = signer;
-  }
-
-  get cursor(): string {
-    return signCursor(this.#signer, this.entry.keyspace, this.entry.key);
-  }
-}
+const cursorOf = (signer: Signer, { keyspace, key }: Entry): string =>
+  signCursor(signer, keyspace, key);
 
 type Page = Omit<RangeResult, 'receipt' | 'session'> & { receipt: Receipt; session: Session };
 
@@ -123,7 +112,9 @@ export async function readRange(
     ...(upTo === undefined
       ? {}
       : { [reverse ? 'startCursor' : 'endCursor']: signCursor(signer, keyspace, upTo) }),
-    edges: rows.map((entry) => new Edge(omitValues ? withoutValues(entry) : entry, signer)),
+    edges: rows.map(
+      (entry) => new LazyEdge(omitValues ? withoutValues(entry) : entry, signer, cursorOf),
+    ),
     // A cursor implies that a key existed on its other side. Whether it still exists is not checked.
     hasNextPage: reverse ? args.before !== undefined : covered.more,
     hasPreviousPage: reverse ? covered.more : args.after !== undefined,

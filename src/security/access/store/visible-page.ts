@@ -1,5 +1,6 @@
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import type { PageArguments } from '../../../data/service/indexes/index-api.ts';
+import { LazyEdge } from '../../../data/service/read/lazy-edge.ts';
 import { shownBytesOf } from '../../../data/service/records/shown-size.ts';
 import type { Entry, RangeResult } from '../../../data/service/store.ts';
 import type { ScannedBatch, ScannedEdge } from '../scan-ranges.ts';
@@ -74,24 +75,11 @@ export function toConnection(
   const reverse = last !== undefined;
   const edges = reverse ? page.edges.toReversed() : page.edges;
   return {
-    edges: edges.map((edge) => new ReleasedEdge(release(edge.entry), edge)),
+    edges: edges.map((edge) => new LazyEdge(release(edge.entry), edge, cursorOf)),
     hasNextPage: reverse ? before !== undefined : page.hasMore,
     hasPreviousPage: reverse ? page.hasMore : after !== undefined,
     ...(page.stoppedAt && { [reverse ? 'startCursor' : 'endCursor']: page.stoppedAt }),
   };
 }
 
-/** Keeps the store's cursor lazy. */
-class ReleasedEdge {
-  readonly entry: Entry;
-  readonly #edge: ScannedEdge;
-
-  constructor(entry: Entry, edge: ScannedEdge) {
-    this.entry = entry;
-    this.#edge = edge;
-  }
-
-  get cursor(): string {
-    return this.#edge.cursor;
-  }
-}
+const cursorOf = (edge: ScannedEdge): string => edge.cursor;
