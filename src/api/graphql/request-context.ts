@@ -95,7 +95,7 @@ export interface RequestContext extends Services {
     stepAside: StepAside | undefined;
     /** The cost that the operation was admitted with. A subscription has it too. */
     cost: number;
-    /** Set if a query has exceeded a limit on its cost while it ran. The error replaces its result. */
+    /** Set if a query has exceeded a limit on its cost or on a nested page while it ran. The error replaces its result. */
     refusal: Error | undefined;
   };
   /** Session tokens to return with the response. */

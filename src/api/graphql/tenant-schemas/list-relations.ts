@@ -1,4 +1,11 @@
-import { isObjectType, type GraphQLResolveInfo, type GraphQLSchema } from 'graphql';
+import {
+  isObjectType,
+  locatedError,
+  OperationTypeNode,
+  type GraphQLResolveInfo,
+  type GraphQLSchema,
+} from 'graphql';
+import { StoreError } from '../../../base/errors.ts';
 import type { CompiledSchema } from '../../../data/models/model.ts';
 import {
   asCount,
@@ -41,7 +48,8 @@ export function meterListRelations(
     if (resolveAll) field.resolve = batched(meter(resolveAll, options)).resolve;
   };
   for (const list of unpagedListsOf(compiled)) wrap(list, meteredList);
-  for (const list of nestedPagesOf(compiled)) wrap(list, meteredPages);
+  for (const list of nestedPagesOf(compiled))
+    wrap(list, (resolveAll) => refusingBadSizes(meteredPages(resolveAll, options)));
 }
 
 function meteredList(resolveAll: Resolver, options: CostOptions): Resolver {
@@ -82,5 +90,25 @@ function meteredPages(resolveAll: Resolver, options: CostOptions): Resolver {
       });
     }
     return connections;
+  };
+}
+
+const sizeArguments: readonly unknown[] = ['first', 'last', 'offset'];
+
+/** A bad page size fails for every parent, so a query gets that error once, in place of its result. */
+function refusingBadSizes(resolveAll: Resolver): Resolver {
+  return async (parents, args, host, info) => {
+    const values = await resolveAll(parents, args, host, info).catch((error: unknown) => {
+      if (!(error instanceof StoreError)) throw error;
+      return parents.map(() => error);
+    });
+    const [first] = values;
+    const isBadSize =
+      first instanceof StoreError &&
+      first.code === 'BAD_USER_INPUT' &&
+      sizeArguments.includes(first.details['field']);
+    if (isBadSize && info.operation.operation === OperationTypeNode.QUERY)
+      requestContextOf(host).progress.refusal ??= locatedError(first, info.fieldNodes);
+    return values;
   };
 }

@@ -172,3 +172,19 @@ test('a subscription pays for its largest event, and reads nothing until it has 
     expect(await change('t1')).toEqual([1, true, undefined]);
     await events.return();
   }));
+
+test.each([true, false])('a bad size of a nested page is one error (compiled: %s)', (compiled) =>
+  withTickets({ labels: 1, compiled }, async ({ ask }) => {
+    for (const [field, selection] of [
+      ['first', 'labels(first: -1) { nodes { id } }'],
+      ['first', 'labels(first: 1001, where: {}) { nodes { id } }'],
+      ['first', 'labels(first: -1) { totalCount }'],
+      ['last', 'labels(first: 1, last: 1) { nodes { id } }'],
+      ['offset', 'labels(offset: -1) { nodes { id } }'],
+    ])
+      expect((await ask(page(selection))).errors).toMatchObject([
+        { locations: [{ column: 32 }], extensions: { code: 'BAD_USER_INPUT', field } },
+      ]);
+    expect((await ask(page('labels(first: 1001) { totalCount }'))).errors).toBeUndefined();
+  }),
+);
