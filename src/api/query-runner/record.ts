@@ -59,12 +59,15 @@ export function decodeAhead(
   let chars = 0;
   for (const { entry } of edges) chars += entry.live[0]?.value?.length ?? 0;
   if (chars <= maxUnslicedChars) return undefined;
-  const decoding = mapInSlices(clock, edges, ({ entry }) => {
+  // The parents that refer to one record share its decoding.
+  const entries = [...new Set(edges.map(({ entry }) => entry))];
+  const decoding = mapInSlices(clock, entries, (entry) => {
     const record = toRecord(shape, entry, { call, session: undefined });
     if (!record || record instanceof StoreError) return;
-    const bytes = Math.floor(decodedBytes(record.values) / memoryPerByte);
-    const unpaid = bytes - (entry.live[0]?.value?.length ?? 0);
-    if (unpaid > 0) call.responseSize?.add(unpaid);
+    const unpaid =
+      decodedBytes(record.values) - memoryPerByte * (entry.live[0]?.value?.length ?? 0);
+    // It takes memory but is not sent, like hidden text of two bytes per character.
+    if (unpaid > 0) call.responseSize?.add(0, unpaid / 2);
   });
   return decoding instanceof Promise ? decoding : undefined;
 }

@@ -383,7 +383,7 @@ export class ResponseMeter implements ResponseSizeMeter {
   #checkShare(adding: number, share = 1): void {
     const { bytes, maxBytes } = this.#reservation;
     if (bytes + this.#requestBytes + adding >= share * maxBytes)
-      throw outputTooLargeError(Math.floor(share * maxBytes));
+      throw outputTooLargeError(Math.floor(share * maxBytes), ` ${wholeRecords}`);
   }
 
   /** Runs `reserve`, which needs room for `adding` bytes. Throws OVERLOADED only if a retry is likely to help. */
@@ -405,7 +405,7 @@ export class ResponseMeter implements ResponseSizeMeter {
     // The response takes over the charge for the values that the request has read.
     discardReads();
     const isFirst = this.#bytes === 0;
-    if (!isFirst && this.#bytes + bytes > this.#maxBytes)
+    if (!isFirst && bytes > 0 && this.#bytes + bytes > this.#maxBytes)
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
     const charge = bytes + Math.ceil((2 * hiddenBytes) / memoryPerByte);
     this.#grow(0, () => this.#reservation.grow(charge));
@@ -414,13 +414,15 @@ export class ResponseMeter implements ResponseSizeMeter {
   }
 }
 
-function outputTooLargeError(limit: number): StoreError {
-  const message = `Response is too large (limit ${limit} bytes). Request fewer entries, or select each list and value once.`;
+const wholeRecords = 'A record counts in full, whichever fields are selected.';
+
+function outputTooLargeError(limit: number, note = ''): StoreError {
+  const message = `Response is too large (limit ${limit} bytes). Request fewer entries, or select each list and value once.${note}`;
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
 }
 
 function responseTooLargeError(limit: number, used: number): StoreError {
-  const message = `Response is too large: at least ${used} bytes of values (limit ${limit}). Request fewer entries at a time.`;
+  const message = `Response is too large: at least ${used} bytes of values (limit ${limit}). Request fewer entries at a time. ${wholeRecords}`;
   const details = { limit, used, retryable: false };
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, details));
 }

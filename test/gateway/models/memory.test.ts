@@ -108,14 +108,19 @@ test('the errors that are cached with a document keep no stack, and many lines a
   expect([far.code, far.errors[0].locations]).toEqual(['GRAPHQL_VALIDATION_FAILED', undefined]);
 });
 
-test('a record is charged for its decoded size, if that is far above its text', async () => {
-  const { ask, put } = await start({ answerBytes: 400_000 });
-  await put('a', 'Order', '2', { note: 'x'.repeat(150_000) });
-  await put('a', 'Order', '3', { lines: times(50_000, () => ({})) });
-  const replies = await Promise.all(
-    ['2', '3'].map((id) => ask('a', `{ ${aliases(2, `order(id: "${id}") { id }`)} }`)),
-  );
-  expect(replies.map(({ code }) => code)).toEqual([undefined, 'LIMIT_EXCEEDED']);
+test.each([
+  [{ answerBytes: 400_000 }, 2, [false, false]],
+  [{ answerBytes: 100_000 }, 1, [false, false]],
+  [{ bytes: 800_000 }, 3, [false, true]],
+])('the decoded size of a record counts only as memory: %j', async (limits, count, refused) => {
+  const { ask, put } = await start(limits);
+  await put('a', 'Order', 'o0', { note: 'x'.repeat(150_000) });
+  await put('a', 'Order', 'o1', { lines: times(50_000, () => ({})) });
+  for (const [id, isRefused] of refused.entries()) {
+    const { code, errors } = await ask('a', `{ ${aliases(count, `order(id: "o${id}") { id }`)} }`);
+    expect(code).toBe(isRefused ? 'LIMIT_EXCEEDED' : undefined);
+    if (isRefused) expect(errors[0].message).toContain('whichever fields are selected');
+  }
 });
 
 test('an embedded value takes no memory for the fields that it lacks', async () => {
