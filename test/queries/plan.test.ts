@@ -115,3 +115,10 @@ test.each([
 ])('starts from %i relations of %s (case %#)', (count, model, filter) => {
   expect(leadingRelations(models, models.get(model), filter)).toHaveLength(count);
 });
+
+test('a long value finds its partition', () => {
+  const room = 'r'.repeat(20_000);
+  const query = { filter: eq('roomId', room), order: [] };
+  const { scans } = planQuery(models.get('Post'), query, { indexes: [] });
+  expect(scans.map(({ source }) => source.bounds.from)).toEqual([partitionPrefix(room)]);
+});

@@ -32,7 +32,9 @@ export function compareValues(a: Scalar | null, b: Scalar | null, collation?: Co
 }
 
 /** Half of a surrogate pair has no bytes, so it sorts where an index puts it. */
-function compareTexts(a: string, b: string): number {
+function compareTexts(a: string, other: string): number {
+  // An operand can have megabytes, and is compared with every record.
+  const b = other.length > a.length + 1_024 ? other.slice(0, a.length + 2) : other;
   if (a.isWellFormed() && b.isWellFormed()) return compareKeys(a, b);
   return compareKeys(encodeAnyString(a), encodeAnyString(b));
 }

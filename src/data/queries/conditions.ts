@@ -1,5 +1,6 @@
 import type { Conditions } from '../../replication/indexing/selection.ts';
 import { addDecimals, maxDecimalDigits } from '../../base/json/decimal.ts';
+import { memoize } from '../../base/runtime/memoize.ts';
 import type { Field } from '../models/model.ts';
 import { keyAfter, prefixBounds, type KeyBounds } from '../../replication/placement/key-bounds.ts';
 import { compareKeys } from '../../replication/placement/key-order.ts';
@@ -33,7 +34,7 @@ export function isOn(
 }
 
 export interface Choice {
-  /** Distinct for the column's index. */
+  /** Distinct for the column's index. See `isCut` for long ones. */
   readonly values: readonly (Scalar | null)[];
   readonly used: Filter;
 }
@@ -55,23 +56,55 @@ function allowedValues(column: Column, filter: Filter): Choice['values'] | undef
     return isSameField && column.type.kind !== 'list' ? [null] : undefined;
   }
   if ((filter.kind !== 'in' && filter.kind !== 'has') || !isOn(column, filter)) return undefined;
-  const values = filter.kind === 'in' ? filter.values : [filter.value];
+  return indexedValuesOf(filter);
+}
+
+type Equality = Extract<FieldFilter, { kind: 'in' | 'has' }>;
+
+const indexedValuesOf = memoize((filter: Equality): Choice['values'] | undefined => {
+  const given = filter.kind === 'in' ? filter.values : [filter.value];
+  const values = given.map((one) => shortened(one, filter));
   if (!values.every(isEncodable)) return undefined;
   if (values.length < 2) return values;
   return [...new Map(values.map((one) => [comparable(one, filter), one])).values()];
+});
+
+/** Each scan of each parent copies its operands, so it gets only their start. An index entry holds far less. */
+const maxWholeOperand = 8_192;
+
+/** Reports whether a planned value stands for all strings that start with it. The filter must then decide. */
+export function isCut(value: unknown): value is string {
+  return typeof value === 'string' && value.length > maxWholeOperand;
 }
 
-/** Each scan of each parent copies its operands, so longer ones are left to the filter. */
-const maxIndexedOperand = 8_192;
+/** Folds before it cuts, because characters can combine across the cut. */
+function shortened<Value>(value: Value, collation: Collation): Value | string {
+  if (!isCut(value)) return value;
+  const folded = comparable(value, collation);
+  const isPair = (folded.codePointAt(maxWholeOperand) ?? 0) > 0xffff;
+  return folded.slice(0, maxWholeOperand + (isPair ? 2 : 1));
+}
+
+/** Returns a limit with a short operand, which allows at least the same values. */
+const widened = memoize((filter: Bound | Prefix): Bound | Prefix => {
+  const value = shortened(filter.value, filter);
+  if (!isCut(value) || filter.kind === 'startsWith') return { ...filter, value } as typeof filter;
+  if (filter.kind === 'gt' || filter.kind === 'gte') return { ...filter, kind: 'gte', value };
+  // The start's own successor could fold to a lower string. The last code point does not fold.
+  const chars = Array.from(value);
+  const end = chars.findLastIndex((char) => char !== '\u{10ffff}');
+  if (end < 0) return { ...filter, kind: 'gte', value: '' };
+  return { ...filter, kind: 'lt', value: `${chars.slice(0, end).join('')}\u{10ffff}` };
+});
 
 function isEncodable(value: Scalar): boolean {
-  if (typeof value === 'string' && value.length > maxIndexedOperand) return false;
   return typeof value === 'string' ? value.isWellFormed() : Math.abs(+value) < Number.MAX_VALUE;
 }
 
 export interface Range<Bounds> {
   /** Undefined if no value lies within them. */
   readonly bounds: Bounds | undefined;
+  /** The conditions that the bounds express. One with a long operand is replaced by a wider one. */
   readonly used: readonly Filter[];
 }
 
@@ -79,14 +112,19 @@ type Bound = Extract<FieldFilter, { kind: 'lt' | 'lte' | 'gt' | 'gte' }>;
 type Prefix = Extract<FieldFilter, { kind: 'startsWith' | 'contains' }>;
 
 function limitsOn(column: Column, conjuncts: readonly Filter[]): readonly (Bound | Prefix)[] {
-  return conjuncts.filter(
-    (filter): filter is Bound | Prefix =>
-      ['lt', 'lte', 'gt', 'gte', 'startsWith'].includes(filter.kind) &&
-      isOn(column, filter as FieldFilter) &&
-      isEncodable((filter as Bound | Prefix).value) &&
-      // In an index, such a prefix also selects a lone surrogate.
-      !(filter.kind === 'startsWith' && filter.value.endsWith('\ufffd')),
-  );
+  return conjuncts
+    .filter(
+      (filter): filter is Bound | Prefix =>
+        ['lt', 'lte', 'gt', 'gte', 'startsWith'].includes(filter.kind) &&
+        isOn(column, filter as FieldFilter),
+    )
+    .map((filter) => (isCut(filter.value) ? widened(filter) : filter))
+    .filter(
+      (filter) =>
+        isEncodable(filter.value) &&
+        // In an index, such a prefix also selects a lone surrogate.
+        !(filter.kind === 'startsWith' && filter.value.endsWith('\ufffd')),
+    );
 }
 
 /** Returns the bounds on an index's field, or undefined if there are none. */
@@ -139,7 +177,8 @@ export function keyRangeOf(conjuncts: readonly Filter[]): Range<KeyBounds> {
   const used: Filter[] = [];
   for (const filter of limitsOn(idColumn, conjuncts)) {
     const own = keyBoundsOf(filter.kind, String(filter.value));
-    if (!isKeyBound(own.from ?? '') || !isKeyBound(own.to ?? '')) continue;
+    const fits = isKeyBound(own.from ?? '') && isKeyBound(own.to ?? '');
+    if (!fits || !conjuncts.includes(filter)) continue;
     bounds &&= intersect(bounds, own);
     used.push(filter);
   }

@@ -12,6 +12,7 @@ import {
   conjunctsOf,
   idColumn,
   intersect,
+  isCut,
   isKey,
   isOn,
   keyRangeOf,
@@ -163,11 +164,16 @@ export function partitionsOf(
 ): readonly string[] | undefined {
   const { partitionBy } = model.shape;
   const field = partitionBy === undefined ? undefined : fieldsByName(model).get(partitionBy);
-  const values = field && choiceOf(field, conjuncts)?.values;
+  const choice = field && choiceOf(field, conjuncts);
+  return choice && partitionsIn(choice.used);
+}
+
+const partitionsIn = memoize((filter: Filter): readonly string[] | undefined => {
+  const values = filter.kind === 'in' && [...new Set(filter.values)];
   if (!values || values.length > maxScans) return undefined;
   if (!values.every((value) => typeof value === 'string')) return undefined;
   return [...new Set(values.map(partitionPrefix))];
-}
+});
 
 const fieldsByName = memoize(
   ({ shape }: Model): ReadonlyMap<string, Field> =>
@@ -194,7 +200,8 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
   const rest = fields.slice(fixed);
   const range = rest[0] && rangeOf(rest[0], conjuncts);
   if (range && !range.bounds) return toPlan(planning, [], 0);
-  const isExact = fixed + (range?.used.length ?? 0) === conjuncts.length;
+  const bounded = range?.used.filter((one) => conjuncts.includes(one)).length ?? 0;
+  const isExact = fixed + bounded === conjuncts.length;
   const canChange = ({ name }: Field): boolean =>
     !fixedFieldsOf(planning.model.shape).includes(name);
   const isStable = !rest.some(canChange);
@@ -203,8 +210,14 @@ function indexPlan(planning: Planning, index: ModelIndex, conjuncts: readonly Fi
   );
   const columns = [...fields, idColumn];
   const scans = prefixes.map((prefix): Scan => {
-    const conditions = { equal: prefix.map((value) => JSON.stringify(value)), ...range?.bounds };
+    const last = prefix.at(-1);
+    const equal = prefix.map((value) => JSON.stringify(value));
+    const conditions = isCut(last)
+      ? { equal: equal.slice(0, -1), prefix: last }
+      : { equal, ...range?.bounds };
     const source = { kind: 'index', index: index.name, conditions } as const;
+    if (isCut(last))
+      return { source, isExact: false, isStable: false, ...sortingOf(planning, [], []) };
     return { source, isExact, isStable, ...sortingOf(planning, columns, prefix) };
   });
   const isUnique =
@@ -284,7 +297,9 @@ function prefixesOf(
     const values = choiceOf(field, conjuncts)?.values;
     if (!values || prefixes.length * values.length > maxRanges) break;
     const longer: SortKey[] = [];
-    for (const prefix of prefixes) for (const value of values) longer.push([...prefix, value]);
+    for (const prefix of prefixes)
+      if (isCut(prefix.at(-1))) longer.push(prefix);
+      else for (const value of values) longer.push([...prefix, value]);
     prefixes = longer;
     fixed += 1;
   }

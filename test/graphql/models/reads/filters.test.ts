@@ -235,8 +235,8 @@ test('a text is accepted up to its limit, and refused with the limit beyond it',
     const longest = 'я'.repeat(131_072);
     for (const [limit, titleWith] of [
       [1_000, (more) => ({ matches: '𠮷'.repeat(1_000) + more })],
-      [262_144, (more) => ({ contains: longest + more })],
-      [1_048_576, (more) => ({ notIn: [...Array(4).fill(longest), more] })],
+      [5_242_880, (more) => ({ contains: 'a'.repeat(5_242_880) + more })],
+      [1_048_576, (more) => ({ notIn: [...Array(4).fill(longest), more], ignoreCase: true })],
     ]) {
       expect(await errorsOf(titleWith(''))).toBeUndefined();
       expect(await errorsOf(titleWith('a'))).toMatchObject([

@@ -13,7 +13,7 @@ import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-pattern
 import { checkSupplied, type FieldCall } from '../../supplied-variables.ts';
 import { decodeLeaf, Misfit } from '../../../query-runner/decode-values.ts';
 import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './fields.ts';
-import { checkFilterSize, isObject, queryLimits } from './filter-size.ts';
+import { checkFilterSize, checkFoldedSize, isObject, queryLimits } from './filter-size.ts';
 import { apiShapeOf, memberName } from '../../../../data/models/aliases.ts';
 
 export interface FilterScope {
@@ -47,7 +47,9 @@ export function toFilter(model: Model, where: unknown, scope: FilterScope): Filt
       [argument],
       'pass the whole filter as a variable and leave this condition out',
     );
-  return readFilter(recordOf(model), where, argument, scope);
+  const filter = readFilter(recordOf(model), where, argument, scope);
+  checkFoldedSize(filter, argument);
+  return filter;
 }
 
 /** Converts an `orderBy` argument. Throws BAD_USER_INPUT. */

@@ -1,5 +1,6 @@
 import { badInput, type StoreError } from '../../../../base/errors.ts';
 import type { Model } from '../../../../data/models/model.ts';
+import type { Filter } from '../../../../data/queries/query.ts';
 import { isToMany } from './fields.ts';
 import { apiShapeOf } from '../../../../data/models/aliases.ts';
 
@@ -10,10 +11,10 @@ export const queryLimits = {
   objects: 200,
   /** The elements of all `in` and `notIn` lists in one `where`. */
   values: 1_000,
-  /** One string, in UTF-8. No stored value is larger. */
-  operandBytes: 262_144,
-  /** All strings in one `where`. It fits 1,000 of the longest IDs. */
-  textBytes: 1_048_576,
+  /** All strings in one `where`, in code units. A request of the default size exceeds it only by repeating a variable. */
+  textCharacters: 5_242_880,
+  /** Those that are compared without case, in UTF-8. Folding them cannot pause, and can take 80 times their size. */
+  foldedBytes: 1_048_576,
   /** The operand of one `matches`. */
   searchCharacters: 1_000,
   /** All searches in one `where`, in UTF-8. Splitting them into words costs far more than comparing. */
@@ -30,31 +31,28 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 export function checkFilterSize(where: unknown, argument: string): void {
   let objects = 0;
   let values = 0;
-  let textBytes = 0;
+  let characters = 0;
   let searchBytes = 0;
   const tooLarge = (problem: string, limit: number, advice: string): StoreError =>
     badInput(`Argument "${argument}" ${problem} (limit ${limit}). ${advice}`, argument, { limit });
   const visitText = (text: string, operator?: string): void => {
-    const { searchCharacters, operandBytes } = queryLimits;
+    const { searchCharacters, textCharacters } = queryLimits;
     if (operator === 'matches' && isLongerThan(text, searchCharacters))
       throw tooLarge(
         'has too many characters in "matches"',
         searchCharacters,
         'Search for fewer words.',
       );
-    const bytes = Buffer.byteLength(text);
-    if (bytes > operandBytes)
-      throw tooLarge(`has a string that is too long: ${bytes} bytes`, operandBytes, 'Shorten it.');
-    if (operator === 'matches') searchBytes += bytes;
+    if (operator === 'matches') searchBytes += Buffer.byteLength(text);
     if (searchBytes > queryLimits.searchBytes)
       throw tooLarge(
         'has too many bytes in its searches',
         queryLimits.searchBytes,
         'Search for fewer words.',
       );
-    textBytes += bytes;
-    if (textBytes > queryLimits.textBytes)
-      throw tooLarge('has too many bytes of text', queryLimits.textBytes, 'Split the query.');
+    characters += text.length;
+    if (characters > textCharacters)
+      throw tooLarge('has too many characters of text', textCharacters, 'Split the query.');
   };
   const visit = (value: unknown, depth: number): void => {
     if (!isObject(value)) return;
@@ -79,6 +77,21 @@ export function checkFilterSize(where: unknown, argument: string): void {
       throw tooLarge('lists too many values', queryLimits.values, 'Split the query.');
   };
   visit(where, 1);
+}
+
+/** Throws BAD_USER_INPUT if the filter has too much text to fold. */
+export function checkFoldedSize(filter: Filter, argument: string): void {
+  const [value, limit] = [foldedBytesOf(filter), queryLimits.foldedBytes];
+  if (value <= limit) return;
+  const message = `Argument "${argument}" has too much text in conditions that ignore case: ${value} bytes (limit ${limit}). Split the query.`;
+  throw badInput(message, argument, { limit, value });
+}
+
+function foldedBytesOf(filter: Filter): number {
+  if ('filters' in filter) return filter.filters.reduce((sum, one) => sum + foldedBytesOf(one), 0);
+  if ('filter' in filter) return foldedBytesOf(filter.filter);
+  if (filter.kind === 'isNull' || !filter.ignoreCase) return 0;
+  return Buffer.byteLength(filter.kind === 'in' ? filter.values.join('') : String(filter.value));
 }
 
 /** A character has one or two code units. */
