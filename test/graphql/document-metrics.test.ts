@@ -70,7 +70,7 @@ test('a variable list is measured once the variables are known', () => {
   const document = parse(
     'query($k: [String!]!) { getMany(keyspace: "a", keys: $k) { entries { current { value } } } }',
   );
-  expect(measureDocument(document).costNeedsVariables).toBe(true);
+  expect(measureDocument(document).sizedBy).toEqual(['k']);
   const keys = Array.from({ length: 500 }, String);
   expect(measureDocument(document, { k: keys }).cost).toBeGreaterThan(
     measureDocument(document).cost * 100,

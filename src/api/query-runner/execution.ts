@@ -340,13 +340,14 @@ export class Execution {
       const stop = await this.#decideRelations(model, results);
       if (stop) return stop;
     }
-    const deliveries = results.flatMap(({ task, scan, size, batch, records, isWhole }) => [
-      ...records.filter(({ isMatch }) => isMatch).map((record) => () => task.add(record)),
-      () => {
+    const deliveries: (() => Stop | undefined)[] = [];
+    for (const { task, scan, size, batch, records, isWhole } of results) {
+      for (const record of records) if (record.isMatch) deliveries.push(() => task.add(record));
+      deliveries.push(() => {
         scan.advance(batch, size);
         return isWhole ? task.takeWhole?.(scan, batch) : task.endBatch?.(scan, records.at(-1));
-      },
-    ]);
+      });
+    }
     const delivering = mapUntilStop(this.#deps.clock, deliveries, (deliver) => deliver());
     const outcome = delivering instanceof Promise ? await delivering : delivering;
     return isStop(outcome) ? outcome : undefined;

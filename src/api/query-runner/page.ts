@@ -92,7 +92,9 @@ export class PageTask implements Task {
     const last = this.#collector.lastCandidate;
     const isNeeded = (frontier: SortKey): boolean =>
       !last || this.#request.order.compare(last, frontier) > 0;
-    return this.#unfinished().flatMap(([scan, { frontier }]) => (isNeeded(frontier) ? scan : []));
+    return this.#unfinished()
+      .filter(([, { frontier }]) => isNeeded(frontier))
+      .map(([scan]) => scan);
   }
 
   add({ entry, row, bytes: contentBytes }: Examined): undefined {

@@ -61,7 +61,9 @@ export class PlanReports {
 }
 
 export function indexesIn({ scans }: Plan): readonly string[] {
-  return [...new Set(scans.flatMap(({ source }) => (source.kind === 'index' ? source.index : [])))];
+  const names = new Set<string>();
+  for (const { source } of scans) if (source.kind === 'index') names.add(source.index);
+  return [...names];
 }
 
 /**

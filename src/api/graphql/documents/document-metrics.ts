@@ -20,8 +20,8 @@ export interface DocumentMetrics {
    * item costs at least 1, because it is read even if little is selected. A typed record includes its own fields.
    */
   readonly cost: number;
-  /** Whether a list length or a filter depends on a variable, so that the cost must be recomputed per request. */
-  readonly costNeedsVariables: boolean;
+  /** The variables on which a list length or a filter depends. Other values for them can give another cost. */
+  readonly sizedBy: readonly string[];
 }
 
 type Variables = Readonly<Record<string, unknown>>;
@@ -58,7 +58,25 @@ export function measureDocument(
     }
   }
   const tokens = document.tokenCount ?? 0;
-  return { tokens, depth, cost, costNeedsVariables: counter.sawVariable() };
+  return { tokens, depth, cost, sizedBy: [...counter.sizedBy] };
+}
+
+/** Strings add no cost. Longer ones are measured so that an oversized filter fails before any field runs. */
+const maxNegligibleLength = 48;
+
+/** Returns a key that is equal for variables that give the same metrics, or undefined if they must be measured. */
+export function sizeKeyOf(
+  { sizedBy }: DocumentMetrics,
+  variables: Variables | undefined,
+): string | undefined {
+  let key = '';
+  for (const name of sizedBy) {
+    const value = variables?.[name];
+    if (typeof value === 'string' && value.length <= maxNegligibleLength) key += 'text,';
+    else if (typeof value === 'number' || typeof value === 'boolean') key += `${value},`;
+    else return undefined;
+  }
+  return key;
 }
 
 /** Returns the cost of one item of the list that is being resolved, or 0 for a connection that reads no page. */
@@ -93,7 +111,7 @@ function createCounter(document: DocumentNode, variables: Variables | undefined,
   const fragments = fragmentsOf(document);
   const fragmentSizes = new Map<string, SelectionSize>();
   const defaults = collectDefaults(document);
-  let sawVariable = false;
+  const sizedBy = new Set<string>();
 
   function measureFragment(name: string): SelectionSize {
     const cached = fragmentSizes.get(name);
@@ -165,11 +183,11 @@ function createCounter(document: DocumentNode, variables: Variables | undefined,
   function valueOf(node: ValueNode, isDeep = false): unknown {
     if (node.kind !== Kind.VARIABLE)
       return literalValue(node, isDeep ? deepValueOf : constantValue);
-    sawVariable = true;
+    sizedBy.add(node.name.value);
     return variables && variableOrDefault(node.name.value, { variables, defaults });
   }
 
-  return { measureSelection, measureFragment, sawVariable: () => sawVariable };
+  return { measureSelection, measureFragment, sizedBy };
 }
 
 function variableOrDefault(

@@ -123,7 +123,7 @@ export function createDocuments(schema: GraphQLSchema, limits: DocumentLimits): 
         : validateBuiltIn(document),
     measure(document, variables, models) {
       const cached = models ? undefined : metrics.get(document);
-      if (cached?.costNeedsVariables === false) return cached;
+      if (cached?.sizedBy.length === 0) return cached;
       const size = models?.measure(document, variables) ?? measureDocument(document, variables);
       checkLimits(size, limits);
       return size;

@@ -33,7 +33,7 @@ export interface FieldSize {
 
 /**
  * Returns the value of a literal or a variable, which may have any type, or undefined if it is unknown. Variables
- * inside a literal are looked up only if `isDeep`, because the size can then no longer be cached.
+ * inside a literal are looked up only if `isDeep`, because the size then depends on them.
  */
 export type ValueOf = (node: ValueNode, isDeep?: boolean) => unknown;
 

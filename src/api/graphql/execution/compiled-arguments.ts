@@ -1,12 +1,14 @@
 import {
   getArgumentValues,
+  getNullableType,
+  isInputObjectType,
   isNonNullType,
   Kind,
   valueFromAST,
   visit,
   type FieldNode,
-  type GraphQLArgument,
   type GraphQLField,
+  type GraphQLInputType,
   type ValueNode,
 } from 'graphql';
 
@@ -17,11 +19,11 @@ export interface ArgumentsPlan {
   readonly constants: Values;
   readonly variables: readonly VariableArgument[];
   /** The arguments that have a variable within a literal, as most filters do. */
-  readonly nested: readonly {
-    readonly definition: GraphQLArgument;
-    readonly valueNode: ValueNode;
-  }[];
+  readonly nested: readonly { readonly name: string; readonly coerce: Coerce }[];
 }
+
+/** Returns undefined if the value is invalid. */
+type Coerce = (variableValues: Values) => unknown;
 
 /** An argument whose entire value is a variable. */
 interface VariableArgument {
@@ -55,7 +57,11 @@ export function planArguments(
       continue;
     }
     if (valueNode && hasVariable(valueNode)) {
-      nested.push({ definition, valueNode });
+      const quick = planValue(valueNode, type);
+      nested.push({
+        name,
+        coerce: (values) => quick(values) ?? valueFromAST(valueNode, type, values),
+      });
       continue;
     }
     const value = valueNode ? valueFromAST(valueNode, type) : defaultValue;
@@ -63,6 +69,27 @@ export function planArguments(
     if (value !== undefined) constants[name] = value;
   }
   return { constants, variables, nested };
+}
+
+/** Unlike `valueFromAST`, skips the fields that an object leaves out. It gives up if a variable is not supplied. */
+function planValue(node: ValueNode, declared: GraphQLInputType): Coerce {
+  const type = getNullableType(declared);
+  if (node.kind !== Kind.OBJECT || !isInputObjectType(type) || type.isOneOf)
+    return (variableValues) => valueFromAST(node, declared, variableValues);
+  const given = new Map(node.fields.map(({ name, value }) => [name.value, value]));
+  const members = Object.values(type.getFields()).flatMap(({ name, type: own, defaultValue }) => {
+    const value = given.get(name);
+    if (value) return { name, coerce: planValue(value, own) };
+    return defaultValue !== undefined || isNonNullType(own)
+      ? { name, coerce: () => defaultValue }
+      : [];
+  });
+  return (variableValues) => {
+    const object = Object.create(null) as Record<string, unknown>;
+    for (const { name, coerce } of members)
+      if ((object[name] = coerce(variableValues)) === undefined) return undefined;
+    return object;
+  };
 }
 
 function hasVariable(valueNode: ValueNode): boolean {
@@ -94,10 +121,10 @@ export function coerceArguments(
     if (isInvalid) return getArgumentValues(field, node, variableValues);
     if (value !== undefined) values[name] = value;
   }
-  for (const { definition, valueNode } of plan.nested) {
-    const value = valueFromAST(valueNode, definition.type, variableValues);
+  for (const { name, coerce } of plan.nested) {
+    const value = coerce(variableValues);
     if (value === undefined) return getArgumentValues(field, node, variableValues);
-    values[definition.name] = value;
+    values[name] = value;
   }
   return values;
 }

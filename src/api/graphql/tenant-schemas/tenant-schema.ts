@@ -3,7 +3,7 @@ import { StoreError } from '../../../base/errors.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
 import type { PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
 import type { Role } from '../../../security/tenancy/principal.ts';
-import { measureDocument, type DocumentMetrics } from '../documents/document-metrics.ts';
+import { measureDocument, sizeKeyOf, type DocumentMetrics } from '../documents/document-metrics.ts';
 import { validateDocument } from '../documents/documents.ts';
 import { typedSizing, type Sizing } from '../documents/field-sizes.ts';
 import { createRunner, type Runner } from '../execution/runner.ts';
@@ -36,7 +36,8 @@ export type Source = Pick<TenantSchema, 'tenant' | 'api' | 'base' | 'pushed'>;
 interface Derived {
   readonly runner: Runner;
   readonly errors: WeakMap<DocumentNode, readonly GraphQLError[]>;
-  readonly metrics: WeakMap<DocumentNode, DocumentMetrics>;
+  /** The last result that had a `sizeKeyOf`. */
+  readonly metrics: WeakMap<DocumentNode, { size: DocumentMetrics; key: string }>;
   documentBytes: number;
 }
 
@@ -175,9 +176,10 @@ export class TenantSchema {
 
   measure(document: DocumentNode, variables: Variables): DocumentMetrics {
     const cached = this.#derived.metrics.get(document);
-    if (cached) return cached;
+    if (cached && cached.key === sizeKeyOf(cached.size, variables)) return cached.size;
     const size = measureDocument(document, variables, this.#sizing);
-    if (!size.costNeedsVariables) this.#derived.metrics.set(document, size);
+    const key = sizeKeyOf(size, variables);
+    if (key !== undefined) this.#derived.metrics.set(document, { size, key });
     return size;
   }
 

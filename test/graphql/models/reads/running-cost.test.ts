@@ -38,17 +38,17 @@ function withTickets({ labels, compiled = true, quota = {} }, body) {
     };
     for (let n = 0; n < 10; n++) await world.put('Ticket', `t${n}`, {});
     await label('bug', labels);
-    const prepare = async (query, principal = admin) => {
+    const prepare = async (query, principal = admin, variables = {}) => {
       const document = engine.parse(query);
       const models = await engine.selectSchema(document, principal);
       expect(engine.validate(document, principal, { models })).toEqual([]);
       const request = { principal, transport: 'http', preferences: {}, variablesSource() {} };
-      return { document, models, variables: {}, context: createRequestContext(services, request) };
+      return { document, models, variables, context: createRequestContext(services, request) };
     };
-    const ask = async (query, as) => {
+    const ask = async (query, as, variables) => {
       const { totals } = admission.of('t');
       const before = totals.cost;
-      const result = await engine.execute(await prepare(query, as));
+      const result = await engine.execute(await prepare(query, as, variables));
       return { ...JSON.parse(stringifyResult(result)), cost: Math.round(totals.cost - before) };
     };
     const follow = async (query) => engine.subscribe(await prepare(query));
@@ -188,3 +188,18 @@ test.each([true, false])('a bad size of a nested page is one error (compiled: %s
     expect((await ask(page('labels(first: 1001) { totalCount }'))).errors).toBeUndefined();
   }),
 );
+
+test('a document is measured again when its variables change its size', () =>
+  withTickets({ labels: 1 }, async ({ ask }) => {
+    const query = `query ($n: Int, $q: String) { tickets(first: $n, where: { title: { matches: $q } }) { nodes { id } } }`;
+    const costs = [];
+    for (const [n, q] of [
+      [5, 'a'],
+      [5, 'b'],
+      [5, 'c'.repeat(1_001)],
+      [9, 'a'],
+      [undefined, 'a'],
+    ])
+      costs.push((await ask(query, admin, { n, q })).cost);
+    expect(costs).toEqual([6, 6, 0, 10, 0]);
+  }));

@@ -90,7 +90,8 @@ export function onField(field: Field, parent: Path = []): Omit<Order, 'direction
 }
 
 export function allOf(filters: readonly Filter[]): Filter {
-  const parts = filters.flatMap((filter) => (filter.kind === 'and' ? filter.filters : filter));
+  const parts: Filter[] = [];
+  for (const filter of filters) parts.push(...(filter.kind === 'and' ? filter.filters : [filter]));
   const [only] = parts;
   return only && parts.length === 1 ? only : { kind: 'and', filters: parts };
 }
