@@ -1,6 +1,6 @@
 import { valueBytes } from '../../replication/coordinator/range/page-fill.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
-import { idColumn } from '../../data/queries/conditions.ts';
+import { idColumn, operandLengthOf } from '../../data/queries/conditions.ts';
 import {
   idsIn,
   joinOf,
@@ -92,7 +92,7 @@ interface StepResult extends Step {
 
 /** The rows that one store call asks for, and the part of the field's memory that they may take. */
 const [rowsPerCall, memoryPerCall] = [5_000, 1 / 2];
-/** The approximate memory of a scan. */
+/** The approximate memory of a scan. One with a long operand counts as several. */
 const scanBytes = 600;
 const [minFirstSize, maxFirstSize] = [10, 250];
 /** The first size of scans that are read together. Pages of this size share a statement on each replica. */
@@ -137,11 +137,13 @@ export class Execution {
       if (isStop(one)) return one;
       led.push(one);
     }
+    const weight =
+      1 + Math.floor((queries[0] ? operandLengthOf(queries[0].filter) : 0) / scanBytes);
     // An empty range takes work too, so the queries share a part of what can be refunded.
     const share = Math.min(budget.refundable / 8, memory.maxBytes / scanBytes / 4) / queries.length;
     const maxRanges = this.#deps.retries.expandsFully
       ? maxScans
-      : Math.min(maxScans, 1 + Math.floor(share));
+      : Math.min(maxScans, 1 + Math.floor(share / weight));
     return mapUntilStop(clock, led, (query): Planned | Stop => {
       const options = { indexes, order, maxRanges, wordRank };
       const own = { query, plan: planQuery(model, query, options), isRepeated: led.length > 1 };
@@ -152,7 +154,7 @@ export class Execution {
         budget.spend(plan.scans.length - 1);
         budget.refund(plan.scans.length - 1);
         if (budget.left <= 0) return outOfRecords;
-        if (!memory.resize(scanBytes * plan.scans.length)) return outOfMemory;
+        if (!memory.resize(weight * scanBytes * plan.scans.length)) return outOfMemory;
       }
       return { query, plan, order, implied, ...ruled };
     });

@@ -77,6 +77,14 @@ export function isCut(value: unknown): value is string {
   return typeof value === 'string' && value.length > maxWholeOperand;
 }
 
+/** Returns the most characters that a scan may copy from one operand. */
+export function operandLengthOf(filter: Filter): number {
+  if ('filters' in filter) return Math.max(0, ...filter.filters.map(operandLengthOf));
+  const values = filter.kind === 'in' ? filter.values : 'value' in filter ? [filter.value] : [];
+  const longest = values.reduce((max: number, one) => Math.max(max, String(one).length), 0);
+  return Math.min(longest, maxWholeOperand);
+}
+
 /** Folds before it cuts, because characters can combine across the cut. */
 function shortened<Value>(value: Value, collation: Collation): Value | string {
   if (!isCut(value)) return value;

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { matches } from '../../../../src/data/queries/matches.ts';
 import * as f from '../../../queries/filters.ts';
-import { numbered, withRunner } from './runner-support.ts';
+import { callOf, numbered, toQuery, withRunner } from './runner-support.ts';
 
 // The cut falls within a surrogate pair, between two that fold together, or before the last code point.
 test.each([
@@ -41,3 +41,13 @@ test.each([
         expect(text?.length ?? 0).toBeLessThan(8_300);
   }),
 );
+
+test('many parents do not each get a range for every long value', () =>
+  withRunner(async ({ runner, reads }) => {
+    const titles = f.eq('title', ...Array.from('abcde', (char) => char.repeat(9_000)));
+    const queries = Array.from('0123456789', (tag) =>
+      toQuery({ filter: f.and(f.has('tags', tag), titles) }),
+    );
+    await runner({ maxScannedRecords: 500 }).pages(queries, {}, callOf());
+    expect(reads.flatMap((read) => read.queries).length).toBe(10);
+  }));
