@@ -35,6 +35,7 @@ beforeEach(() => void useNewKeyspace());
 const inTime = (ms = 20_000) => ({ deadlineMs: systemClock.monotonicMs() + ms });
 const ref = (key) => ({ ...keyspace, key });
 const termsAt = (version, ...terms) => ({ version, terms });
+const longTerms = Array.from({ length: 20 }, (_, n) => `1:${n}`.padEnd(2_000, 'x'));
 const read = (key) => replica.read(ref(key), inTime());
 
 function next(
@@ -628,6 +629,46 @@ describe('indexes in Postgres only', () => {
     const sql =
       'select count(*)::int as size from cells where keyspace = $1 group by xmin::text order by 1 desc';
     expect((await session.query(sql, [keyspace.storageName])).rows[0].size).toBeLessThanOrEqual(2);
+  });
+
+  describe.each([
+    [
+      'swap',
+      (key, before, terms) =>
+        replica.swap(ref(key), { expected: digestOf(before), next: next(before), terms }, inTime()),
+    ],
+    ['accept', accept],
+    ['keepNewest', (key, _, terms) => keep(key, 'z', terms)],
+  ])('%s', (_, overwrite) => {
+    test.each([
+      ['removes few entries shares one statement', longTerms.slice(1), ['abcdef']],
+      ['removes many entries follows the others in small batches', [], ['cf', 'ab', 'de']],
+    ])('that %s', async (__, kept, statements) => {
+      await build();
+      const rows = [];
+      for (const key of 'abcdef') {
+        const [before, after] = 'cf'.includes(key) ? [['1:a'], []] : [longTerms, kept];
+        rows.push([key, await put(key, termsAt(1, ...before)), termsAt(1, ...after)]);
+      }
+      for (const reply of await Promise.all(rows.map((row) => overwrite(...row))))
+        expect([{ status: 'swapped' }, { stored: true }]).toContainEqual(reply);
+      expect(await count()).toBe(4 * kept.length);
+      const written = await sql(
+        `select string_agg(key, '' order by key) as keys from cells where keyspace = $1 group by xmin::text`,
+      );
+      expect(written.map(({ keys }) => keys).sort()).toEqual(statements.toSorted());
+    });
+  });
+
+  test('a write is not acknowledged on behalf of a newer one that was postponed', async () => {
+    await build();
+    await keep('a', 'b', termsAt(1, ...longTerms));
+    expect(await keep('a', 'a', termsAt(1))).toEqual({ stored: false });
+    const [older, newer] = await Promise.all(
+      ['c', 'd'].map((stamp) => keep('a', stamp, termsAt(1))),
+    );
+    expect([older, newer]).toEqual([{ stored: false, by: expect.anything() }, { stored: true }]);
+    expect(await count()).toBe(0);
   });
 
   test('an entry without a cell does not end a distinct scan', async () => {

@@ -32,9 +32,15 @@ import type { ReplicaIdentity } from '../identity.ts';
 import { acceptKind, isPlainAccept } from './calls/accept-calls.ts';
 import { ignoreStrayEntry, insertKind, isPlainInsert } from './calls/insert-calls.ts';
 import { Batcher } from './batching/batcher.ts';
-import { alone } from './batching/call-kind.ts';
+import { alone, type CallKind } from './batching/call-kind.ts';
 import { SharedConnections } from './batching/shared-connections.ts';
-import { callKinds, pingKind } from './calls/cell-calls.ts';
+import {
+  callKinds,
+  isPostponed,
+  pingKind,
+  type Postponed,
+  type WriteCall,
+} from './calls/cell-calls.ts';
 import { createPreparer } from './calls/prepare-calls.ts';
 import { onlyReply, readDigests, readInFull } from './calls/read-calls.ts';
 import type { Hint, HintClaim, HintRemoval, NewHint } from '../hint-store.ts';
@@ -160,7 +166,7 @@ export class PostgresReplica implements Replica {
       : request.terms;
     const call = { ref, request, next, stamp, terms, deadlineMs, applyByMs };
     const kind = terms ? this.#kinds.indexedSwap : this.#kinds.swap;
-    const swap = () => this.#writes.call(kind, call, deadlineMs);
+    const swap = () => this.#write(call, kind, this.#kinds.shrinkingSwap);
     if (isPlainAccept(request)) {
       const accept = this.#acceptKinds[terms ? 'indexed' : 'plain'];
       return this.#writes.call(accept, call, deadlineMs).then((done) => done ?? swap());
@@ -189,8 +195,28 @@ export class PostgresReplica implements Replica {
 
   keepNewest: Replica['keepNewest'] = (ref, { cell: next, stamp, terms }, { deadlineMs }) => {
     const kind = terms ? this.#kinds.indexedKeepNewest : this.#kinds.keepNewest;
-    return this.#writes.call(kind, { ref, next, stamp, terms, deadlineMs }, deadlineMs);
+    return this.#write(
+      { ref, next, stamp, terms, deadlineMs },
+      kind,
+      this.#kinds.shrinkingKeepNewest,
+    );
   };
+
+  /** Only the replica knows the terms that a write replaces, so the first statement may postpone it. */
+  #write<Call extends WriteCall, Reply extends object>(
+    call: Call,
+    kind: CallKind<Call, Reply | Postponed>,
+    ifPostponed: CallKind<Call, Reply>,
+  ): Promise<Reply> {
+    const { deadlineMs } = call;
+    return this.#writes
+      .call(kind, call, deadlineMs)
+      .then((reply) =>
+        isPostponed(reply)
+          ? this.#writes.call(ifPostponed, { ...call, ...reply }, deadlineMs)
+          : reply,
+      );
+  }
 
   prepare(ref: CellRef, ballot: number, { deadlineMs }: CallOptions): Promise<PrepareResult> {
     return this.#prepare({ ref, ballot, deadlineMs });

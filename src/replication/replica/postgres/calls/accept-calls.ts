@@ -88,7 +88,10 @@ function replies([row]: readonly Row[], calls: readonly SwapCall[]): readonly Re
   return results;
 }
 
-/** If the row matches and has no higher promise, it is locked or empty, or the terms are stale. An ordinary swap decides. */
+/**
+ * If the row matches and has no higher promise, it is locked or empty, or the terms are stale or remove too many
+ * entries. An ordinary swap decides.
+ */
 export function explainNotApplied(text: string | null | undefined, request: SwapRequest): Reply {
   if (text === null || text === undefined) return undefined;
   const result = explainFailedSwap(parseCell(text) as StoredCell, request);

@@ -29,7 +29,7 @@ import { alone, byPosition, costOfChars, type CallKind } from '../batching/call-
 import type { Connection, Row } from '../connection/connection.ts';
 import { encodeIntent } from './intent-calls.ts';
 import { parseStoredCell } from './rows.ts';
-import { ping } from '../statements/statements.ts';
+import { ping, type Statement } from '../statements/statements.ts';
 import * as writes from '../statements/write-statements.ts';
 import { charsOfTerms, termValues } from './terms.ts';
 
@@ -42,14 +42,22 @@ export interface CellCall {
   readonly deadlineMs: number;
   readonly applyByMs?: number | undefined;
 }
-interface WriteCall extends CellCall {
+export interface WriteCall extends CellCall {
   readonly next: Cell;
   readonly stamp: string;
   readonly terms?: CellTerms | undefined;
   readonly request?: SwapRequest;
+  /** Set if the call was postponed. */
+  readonly removedBytes?: number;
 }
 export interface SwapCall extends WriteCall {
   readonly request: SwapRequest;
+}
+
+/** The reply to a write that changed nothing, because it removes too many index entries to share its statement. */
+export interface Postponed {
+  /** How much shorter its terms are than the stored ones. */
+  readonly removedBytes: number;
 }
 
 export const keyOf = ({ ref }: CellCall): string => refName(ref);
@@ -64,17 +72,26 @@ export const deltaThresholdChars = 100_000;
 const termsPerRow = 16;
 /** So do this many characters, which bounds the time that encoding a statement takes. */
 const charsPerRow = 16_384;
+/** A new term counts as several if it is longer than this, because `removesTooMuch` lets it replace several. */
+const charsPerNewTerm = 64;
+const bytesPerRemovedTerm = 16;
+
+function rowsOf({ next, terms, removedBytes = 0 }: WriteCall): number {
+  const chars = charsOf(next);
+  if (chars >= soloStatementChars) return Infinity;
+  const added = Math.max(terms?.terms.length ?? 0, charsOfTerms(terms) / charsPerNewTerm);
+  const removed = removedBytes / bytesPerRemovedTerm;
+  return 1 + Math.floor((added + removed) / termsPerRow + chars / charsPerRow);
+}
 
 export const cellWriteDefaults = {
   writes: true,
   locksRow: true,
   keyOf,
   epochOf,
-  sizeOf: ({ next, terms }: WriteCall) => costOfChars(charsOf(next) + charsOfTerms(terms)),
-  rowsOf: ({ next, terms }: WriteCall) =>
-    charsOf(next) < soloStatementChars
-      ? 1 + Math.floor((terms?.terms.length ?? 0) / termsPerRow + charsOf(next) / charsPerRow)
-      : Infinity,
+  sizeOf: ({ next, terms, removedBytes = 0 }: WriteCall) =>
+    costOfChars(charsOf(next) + charsOfTerms(terms) + removedBytes),
+  rowsOf,
   isLarge: ({ next }: WriteCall) => charsOf(next) >= deltaThresholdChars,
   sendByMs: effectDeadline,
 } as const;
@@ -85,10 +102,31 @@ export function callKinds(clock: Clock) {
     indexedSwap: swapKind(clock, true),
     keepNewest: keepNewestKind(clock, false),
     indexedKeepNewest: keepNewestKind(clock, true),
+    shrinkingSwap: shrinkingKind(swapKind(clock, true), writes.swapShrinkingCells),
+    shrinkingKeepNewest: shrinkingKind(
+      keepNewestKind(clock, true),
+      writes.keepNewestShrinkingCells,
+    ),
   };
 }
 
-function swapKind(clock: Clock, isIndexed: boolean): CallKind<SwapCall, SwapResult> {
+/** Sends postponed calls apart from other writes, with a statement that postpones none. */
+function shrinkingKind<Call, Reply>(
+  kind: CallKind<Call, Reply | Postponed>,
+  statement: Statement,
+): CallKind<Call, Reply> {
+  return { ...(kind as CallKind<Call, Reply>), name: 'shrink', statement, isLarge: () => true };
+}
+
+export function isPostponed(reply: object): reply is Postponed {
+  return 'removedBytes' in reply;
+}
+
+function toPostponed(removedBytes: unknown): Postponed | undefined {
+  return typeof removedBytes === 'number' ? { removedBytes } : undefined;
+}
+
+function swapKind(clock: Clock, isIndexed: boolean): CallKind<SwapCall, SwapResult | Postponed> {
   return {
     name: 'swap',
     statement: isIndexed ? writes.swapIndexedCells : writes.swapCells,
@@ -115,7 +153,10 @@ function swapKind(clock: Clock, isIndexed: boolean): CallKind<SwapCall, SwapResu
   };
 }
 
-function keepNewestKind(clock: Clock, isIndexed: boolean): CallKind<WriteCall, KeepResult> {
+function keepNewestKind(
+  clock: Clock,
+  isIndexed: boolean,
+): CallKind<WriteCall, KeepResult | Postponed> {
   return {
     name: 'keep_newest',
     statement: isIndexed ? writes.keepNewestIndexedCells : writes.keepNewestCells,
@@ -127,17 +168,17 @@ function keepNewestKind(clock: Clock, isIndexed: boolean): CallKind<WriteCall, K
       // Otherwise a call with stale terms would fail the others.
       canMerge: (a, b) => a.terms?.version === b.terms?.version,
       isGreater: (call, than) => call.stamp > than.stamp,
-      replyToOther: ({ next }, { stored }) => ({
-        stored: false,
-        ...(stored ? { by: next } : {}),
-      }),
+      replyToOther: ({ next }, reply) =>
+        isPostponed(reply) ? reply : { stored: false, ...(reply.stored ? { by: next } : {}) },
     },
     values: (calls, connection) => [
       ...cellColumns(calls, { connection, clock }),
       ...(isIndexed ? termValues(calls) : []),
       oldestEpochOf(calls),
     ],
-    replies: byPosition((row) => rejectionOf(row, 6) ?? { stored: row?.[1] === true }),
+    replies: byPosition(
+      (row) => rejectionOf(row, 6) ?? toPostponed(row?.[7]) ?? { stored: row?.[1] === true },
+    ),
   };
 }
 
@@ -228,12 +269,15 @@ export function serverTimeMs(
   return clock.nowMs() + (atMs - clock.monotonicMs()) + connection.clockOffsetMs;
 }
 
-function swapReply(row: Row | undefined, { request }: SwapCall): SwapResult | ReplicaError {
+function swapReply(
+  row: Row | undefined,
+  { request }: SwapCall,
+): SwapResult | Postponed | ReplicaError {
   const rejection = rejectionOf(row, 12);
   if (rejection || !row) return rejection ?? missingIdentityError();
   return row[1] === true
     ? { status: 'swapped' }
-    : explainFailedSwap(parseStoredCell(row, 4), request);
+    : (toPostponed(row[13]) ?? explainFailedSwap(parseStoredCell(row, 4), request));
 }
 
 export function explainFailedSwap(current: StoredCell, request: SwapRequest): SwapResult {

@@ -8,7 +8,7 @@ import {
 } from './batch-input.ts';
 import { lockMark, whenRelisted } from './lock-clauses.ts';
 import { loggedOutcomes, type Statement } from './statements.ts';
-import { indexed, plain, type TermClauses } from './term-clauses.ts';
+import { indexed, plain, removesTooMuch, type TermClauses } from './term-clauses.ts';
 
 const accept: Columns = {
   ...keyColumns,
@@ -49,6 +49,7 @@ function acceptSql(terms: TermClauses, callsOf: typeof batchInput, count: string
       ) i
       where c.ctid = i.place and c.digest = i.expected
         and c.promised <= i.pi and (select promise_floor from here) <= i.pi and c.stamp = '' and num_nulls(c.token) = 0
+        ${terms.ifLimited(`and not ${removesTooMuch}`)}
       returning i.n, i.is_lock, c.tenant, c.keyspace, c.key, c.token, c.siblings, c.context, c.outcomes
     ),
     logged as (
@@ -72,7 +73,7 @@ const acceptBatch = (terms: TermClauses): Statement => ({
 /** For a single call, setup dominates the cost and each array parameter adds to it. */
 const acceptOne = (terms: TermClauses): Statement => ({
   name: `quorate_swap_accept_one${terms.nameSuffix}`,
-  text: acceptSql(terms, singleInput, '1'),
+  text: acceptSql({ ...terms, ifLimited: () => '' }, singleInput, '1'),
 });
 
 export const acceptCells = acceptBatch(plain);

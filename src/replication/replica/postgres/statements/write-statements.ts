@@ -6,7 +6,14 @@ import {
   matchesCall,
   type Columns,
 } from './batch-input.ts';
-import { indexed, plain, type TermClauses } from './term-clauses.ts';
+import {
+  indexed,
+  plain,
+  removedBytes,
+  removesTooMuch,
+  shrinking,
+  type TermClauses,
+} from './term-clauses.ts';
 import { lockMark, whenRelisted } from './lock-clauses.ts';
 import { lockedCalls } from './locked-calls.ts';
 import { negatedFence, loggedOutcomes, unlessFenced, type Statement } from './statements.ts';
@@ -52,11 +59,12 @@ const floor = 'case when i.accepts then i.promise_floor else 0 end';
 const isAppend = `ascii(i.siblings) = ascii(',')`;
 /** Cuts by bytes, because `left` would scan every character twice. */
 const withoutClosingBracket = `convert_from(substring(convert_to(c.siblings, getdatabaseencoding()) from 1 for octet_length(c.siblings) - 1), getdatabaseencoding())`;
+const isSwapPostponed = `(c.digest = i.expected and ${removesTooMuch})`;
 
 /**
  * Compares and swaps cells by digest. `i.pi <= c.pi or greatest(c.promised, floor) <= i.pi` is rule A, which makes a
  * swap that advances `pi` a Paxos accept. A swap that loses a race returns the winner's cell, because `for update`
- * reads the latest row version.
+ * reads the latest row version. A postponed swap returns the bytes of terms that it would remove.
  */
 const swapStatement = (terms: TermClauses): Statement => ({
   name: `quorate_swap${terms.nameSuffix}`,
@@ -71,6 +79,7 @@ const swapStatement = (terms: TermClauses): Statement => ({
       from calls i
       where c.ctid = i.place and c.digest = i.expected and i.in_time and i.is_current and ${sameIncarnation}
         and (i.pi <= c.pi or greatest(c.promised, ${floor}) <= i.pi) and coalesce(i.emptied, c.emptied) = c.emptied
+        ${terms.ifLimited(`and not ${removesTooMuch}`)}
       returning i.n, i.is_lock, ${logColumns}
     ),
     inserted as (
@@ -82,17 +91,26 @@ const swapStatement = (terms: TermClauses): Statement => ({
       on conflict do nothing returning ${logColumns}
     ),
     ${logAndReport(loggedOutcomes)}
-    select i.n, i.is_applied, i.in_time, ${sameIncarnation}, c.siblings, c.context, c.digest,
+    select i.n, i.is_applied, i.in_time, ${sameIncarnation},
+      ${terms.ifLimited(`case when not ${isSwapPostponed} then c.siblings end`) || 'c.siblings'}, c.context, c.digest,
       greatest(c.promised, ${floor}), c.outcomes, c.emptied, ${clockAndTransaction}, i.is_current
+      ${terms.ifLimited(`, case when ${isSwapPostponed} then ${removedBytes} end`)}
     from answered i left join lateral (select * from cells c where not i.is_applied and ${matchesCall} for update) c on true`,
 });
 
 export const swapCells = swapStatement(plain);
 export const swapIndexedCells = swapStatement(indexed);
+export const swapShrinkingCells = swapStatement(shrinking);
 
 const assignFrom = (from: string): string =>
   `siblings = ${from}.siblings, context = ${from}.context, digest = ${from}.digest, stamp = ${from}.stamp,
         gone_at = ${from}.gone_at, token = ${from}.token, retired_at = null, updated_at = clock_timestamp()`;
+
+/**
+ * Null unless the call is postponed. It reads the statement's snapshot, so the upsert and the response agree on it.
+ * Otherwise a skipped write could be reported as superseded.
+ */
+const postponedBytes = `(select ${removedBytes} from cells c where c.ctid = i.place and c.stamp < i.stamp and ${removesTooMuch})`;
 
 /**
  * Stores LWW cells, keeping the greater stamp. The upsert handles what the update missed: new keys and concurrently
@@ -108,22 +126,27 @@ const keepNewestStatement = (terms: TermClauses): Statement => ({
     updated as (
       update cells c set ${assignFrom('i')}${terms.assigned('i')}
       from calls i where c.ctid = i.place and c.stamp < i.stamp and i.in_time and i.is_current
+        ${terms.ifLimited(`and not ${removesTooMuch}`)}
       returning i.n, false as is_lock, ${logColumns}
     ),
     inserted as (
       insert into cells as c (tenant, keyspace, key, siblings, context, digest, stamp, token, gone_at${terms.listed})
       select tenant, keyspace, key, siblings, context, digest, stamp, token, gone_at${terms.listed}
-      from calls where in_time and is_current and n not in (select n from updated)
+      from calls i where in_time and is_current and n not in (select n from updated)
+        ${terms.ifLimited(`and ${postponedBytes} is null`)}
       on conflict (tenant, keyspace, key) do update set ${assignFrom('excluded')}${terms.assigned('excluded')}
       where c.stamp < excluded.stamp
       returning ${logColumns}
     ),
     ${logAndReport(`''`)}
-    select i.n, i.is_applied, i.in_time, true, ${clockAndTransaction}, i.is_current from answered i`,
+    select i.n, i.is_applied, i.in_time, true, ${clockAndTransaction}, i.is_current
+      ${terms.ifLimited(`, case when not i.is_applied then ${postponedBytes} end`)}
+    from answered i`,
 });
 
 export const keepNewestCells = keepNewestStatement(plain);
 export const keepNewestIndexedCells = keepNewestStatement(indexed);
+export const keepNewestShrinkingCells = keepNewestStatement(shrinking);
 
 const prepare: Columns = { ...keyColumns, ballot: 'int8', deadline: 'float8', token: 'int8' };
 const fitsInResult = `octet_length(c.siblings) < ${parameterAfter(prepare, 2)}::int4`;
