@@ -682,6 +682,25 @@ describe('indexes in Postgres only', () => {
     expect(await entries(request)).toEqual(['1:c1 a', '1:c3 a']);
   });
 
+  test('a count passes an entry without a cell, and finds keys that contain the separator', async () => {
+    await build();
+    for (const key of ['a', 'a\u0001', 'a\u0001é', 'c']) await put(key, termsAt(1, '1:c'));
+    await sql(`insert into index_entries values ('t', $1, '${positionOf('1:c', 'b')}')`);
+    const terms = { indexes: ['1'], ranges: [{ from: '1:c', to: '1:d' }], doubtful: [] };
+    const request = {
+      terms,
+      limit: 4,
+      maxEntries: 9,
+      nowMs: 1,
+      except: [],
+      bucketing: { arcs: 1 },
+    };
+    expect(await replica.countRows({ ...keyspace, ...request }, inTime())).toMatchObject({
+      tallies: [{ count: 3 }],
+      stoppedAt: 'b',
+    });
+  });
+
   const sql = (text) => cluster.query('replica-1', text, [keyspace.storageName]);
   /** Runs a statement in a transaction that stays open. */
   async function hold(text) {

@@ -93,6 +93,11 @@ const calls = {
     { ...written, ...withTerms, ref: { ...indexed, key: 'new' }, request: {} },
   ],
   'indexed keepNewest': [indexedKeepNewest, { ...written, ...withTerms }],
+  'postponed swap': [
+    callKinds(clock).shrinkingSwap,
+    { ...written, ...withTerms, request: { expected: 1n } },
+  ],
+  'postponed keepNewest': [callKinds(clock).shrinkingKeepNewest, { ...written, ...withTerms }],
   'index scan': [scanKind([entryPage]), [entryPage]],
   'reverse index scan': [scanKind([{ ...entryPage, reverse: true }]), [entryPage]],
   'index sum': [pageDigestKind([entryPage]), [entryPage]],

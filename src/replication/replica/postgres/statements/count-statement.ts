@@ -105,7 +105,8 @@ const isIn = (bounds: string, text = 'term'): string =>
 /** Returns true if the row's terms select it, false if they may, and null if they do not. */
 function selectionOf({ source, isGrouped }: CountShape): string {
   if (source === 'keys') return 'true';
-  if (source === 'entries' && !isGrouped) return 'is_sure';
+  if (source === 'entries' && !isGrouped)
+    return 'key not in (select unnest(doubtful_keys) from segment)';
   const fits = `and max(octet_length(term)) < ${indexLimits.termBytes} and sum(octet_length(term)) <= ${countLimits.groupedBytes}`;
   return `(select bool_and(not ${isIn('doubtful')}) ${isGrouped ? fits : ''} from ${eachTerm} where ${isIn('ranges')} or ${isIn('doubtful')})`;
 }
@@ -122,21 +123,36 @@ const cellsInOrder = `
     and (retired_at = gone_at) is not true and key >= i.low and key < i.high and digest <> 0
   order by ${keyspaceColumn}, key limit i.most`;
 
+/** `substr` decodes every character, so it is used only for a key that contains the separator. */
+const keyOfEntry = `case when position like E'%\\x01%\\x01%' then substr(position, strpos(position, E'\\x01') + 1)
+  else split_part(position, E'\\x01', 2) end`;
+
 const entries = `entries as materialized (
-  select substr(position, strpos(position, E'\\x01') + 1) as key, 2 * r.nth > cardinality(i.doubtful) as is_sure
+  select ${keyOfEntry} as key, 2 * r.nth > cardinality(i.doubtful) as is_sure
   from unnest(i.lows, i.highs, i.mosts) with ordinality as r (low, high, most, nth) cross join lateral (
     select position from index_entries where tenant = i.tenant and keyspace = i.keyspace and position >= r.low and position < r.high
     order by position limit r.most
-  ) e limit i.max_entries),`;
-
-const listedKeys = `case when (select count(*) from entries) <= ${countLimits.listedKeys} then to_json(array(select key from entries)) end`;
-
-const cellsOfEntries = `
-  select * from (
+  ) e limit i.max_entries),
+segment as materialized (
+  select array_agg(key) as keys, array_agg(key) filter (where not is_sure) as doubtful_keys,
+    case when count(*) = i.most then max(key) end as stopped_at
+  from (
     select key, bool_and(is_sure) as is_sure from entries where key >= i.low and key < i.high group by key order by key limit i.most
-  ) e left join lateral (
-    select ${cellColumns} from cells c where c.tenant = i.tenant and c.keyspace = i.keyspace and c.key = e.key offset 0
-  ) c on true`;
+  ) e),`;
+
+const listedKeys = `case when not exists (select from entries offset ${countLimits.listedKeys}) then to_json(array(select key from entries)) end`;
+
+/**
+ * One index scan for all keys costs about half as much as a lookup for each. But an older Postgres may plan `= any` as a
+ * filter on the whole keyspace.
+ */
+const scansArrays = `current_setting('server_version_num')::int >= 180000`;
+const cellsOfKeyspace = `select key, ${cellColumns} from cells where tenant = i.tenant and keyspace = i.keyspace`;
+const cellsOfEntries = `
+  ${cellsOfKeyspace} and key = any ((select keys from segment)::text[]) and ${scansArrays}
+  union all
+  select c.* from (select unnest(keys) as key from segment where not ${scansArrays}) e
+  cross join lateral (${cellsOfKeyspace} and key = e.key offset 0) c`;
 
 /** Cuts the first value from `rest`. See `encodeValue`. */
 const firstValue = `left(rest, case left(rest, 1) when '7' then strpos(rest, E'\\x02') when '6' then strpos(rest, '.') when '4' then strpos(rest, ':') else 1 end)`;
@@ -184,7 +200,8 @@ export function countRows(shape: CountShape): Statement {
           ${isGrouped ? ', array_agg(terms) filter (where worth = 1) as all_terms' : ''}
         from rated group by 1, bucket, case when worth < 0 or worth >= 0 and i.listed is not null then key end)
       select json_agg(json_build_array(key, digest::text, records${isGrouped ? `, ${groups}` : ''})) filter (where is_tally),
-        json_agg(key) filter (where not is_tally), case when sum(examined) = i.most then max(key) end,
+        json_agg(key) filter (where not is_tally),
+        ${hasEntries ? '(select stopped_at from segment)' : 'case when sum(examined) = i.most then max(key) end'},
         ${hasEntries ? '(select count(*) = i.max_entries from entries)' : 'false'}, min(gone_at), sum(bytes)::int8,
         ${hasEntries ? listedKeys : 'null'}
       from tallies
