@@ -22,7 +22,7 @@ function initialTotals({ maxScannedRecords, random }: BudgetOptions) {
   // With a low limit, the padding of a few reads must not reach this one.
   const rows = hiddenRowsFactor * Math.max(maxScannedRecords, 5_000);
   const maxRows = random ? rows * randomScale(random) : Infinity;
-  return { maxRows, rows: 0, used: 0, refundedRows: 0, uncharged: 0, refunded: 0 };
+  return { maxRows, rows: 0, used: 0, refundedRows: 0, uncharged: 0, refunded: 0, ranges: 0 };
 }
 
 /**
@@ -62,6 +62,19 @@ export class ScanBudget {
     this.#spent -= granted;
     this.#totals.used -= granted;
     this.#totals.refunded += granted;
+  }
+
+  /** The further ranges that the next plans may expand to. All plans together leave most refunds to retries. */
+  get spareRanges(): number {
+    const left = (refundFactor * this.#options.maxScannedRecords) / 4 - this.#totals.ranges;
+    return Math.max(0, Math.min(left / 2, this.refundable / 8));
+  }
+
+  /** An empty range takes work too, but only an index causes it. */
+  spendRanges(count: number): void {
+    this.#totals.ranges += count;
+    this.spend(count);
+    this.refund(count);
   }
 
   /** Takes back an attempt that has no result. */

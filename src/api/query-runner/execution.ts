@@ -139,8 +139,7 @@ export class Execution {
     }
     const weight =
       1 + Math.floor((queries[0] ? operandLengthOf(queries[0].filter) : 0) / scanBytes);
-    // An empty range takes work too, so the queries share a part of what can be refunded.
-    const share = Math.min(budget.refundable / 8, memory.maxBytes / scanBytes / 4) / queries.length;
+    const share = Math.min(budget.spareRanges, memory.maxBytes / scanBytes / 4) / queries.length;
     const maxRanges = this.#deps.retries.expandsFully
       ? maxScans
       : Math.min(maxScans, 1 + Math.floor(share / weight));
@@ -151,8 +150,7 @@ export class Execution {
       if (ruled) implied.countUse();
       const { plan } = ruled ?? own;
       if (plan.scans.length > 1) {
-        budget.spend(plan.scans.length - 1);
-        budget.refund(plan.scans.length - 1);
+        budget.spendRanges(plan.scans.length - 1);
         if (budget.left <= 0) return outOfRecords;
         if (!memory.resize(weight * scanBytes * plan.scans.length)) return outOfMemory;
       }

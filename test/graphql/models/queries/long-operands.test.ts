@@ -51,3 +51,15 @@ test('many parents do not each get a range for every long value', () =>
     await runner({ maxScannedRecords: 500 }).pages(queries, {}, callOf());
     expect(reads.flatMap((read) => read.queries).length).toBe(10);
   }));
+
+test('parents that are read in parts share one allowance of ranges', () =>
+  withRunner(async ({ runner, reads }) => {
+    const own = runner({ maxScannedRecords: 500 });
+    for (let part = 0; part < 40; part++) {
+      const queries = Array.from('01234', (tag) =>
+        toQuery({ filter: f.and(f.has('tags', part + tag), f.eq('title', ...'abcdefghij')) }),
+      );
+      await own.pages(queries, {}, callOf());
+    }
+    expect(reads.flatMap((read) => read.queries).length).toBeLessThanOrEqual(200 + 375);
+  }));
