@@ -47,6 +47,11 @@ describe('a fair queue', () => {
     expect(flowsOf(firstInFirstOut(waiting, 4))).toBe('aaaa');
   });
 
+  test('serves a tenant whose calls cannot share the batches of a backlog', () => {
+    const queue = queueOf([...many('a', 1_000, { kind: 'shrink' }), call('b')]);
+    expect([1, 2, 3].map(() => flowsOf(queue.takeBatch(4)))).toEqual(['aaaa', 'b', 'aaaa']);
+  });
+
   test('serves tenants round-robin, continuing across batches', () => {
     const queue = queueOf([...many('a', 6), ...many('b', 6), ...many('c', 2)]);
     const batches = Array.from({ length: 4 }, () => flowsOf(queue.takeBatch(4)));

@@ -27,6 +27,8 @@ interface Flow<W> {
   readonly name: string;
   items: W[];
   credit: number;
+  /** The number of batches that had started when the flow was last served, or became active. */
+  waitsSince: number;
 }
 
 interface Batch<W> {
@@ -67,6 +69,7 @@ export class FairQueue<W extends QueueItem> {
   /** The flow whose turn was cut short by a full batch. */
   #interruptedFlow: Flow<W> | undefined;
   #size = 0;
+  #batches = 0;
 
   constructor(options: FairQueueOptions<W>) {
     this.#options = options;
@@ -94,18 +97,27 @@ export class FairQueue<W extends QueueItem> {
 
   push(item: W): void {
     const flow = this.#flows.get(item.flow) ?? this.#createFlow(item.flow);
-    if (flow.items.length === 0) this.#activeFlows.push(flow);
+    if (flow.items.length === 0) {
+      flow.waitsSince = this.#batches;
+      this.#activeFlows.push(flow);
+    }
     flow.items.push(item);
     this.#size += 1;
   }
 
-  /** Returns the kind of the next batch, or undefined if every item is blocked. */
+  /**
+   * Returns the kind of the next batch, or undefined if every item is blocked. The flow that has waited longest chooses
+   * it, because one that fills its batches alone always stays first in the round.
+   */
   nextKind(shouldDrop: (item: W) => boolean = isSettled): W['kind'] | undefined {
-    for (const { items } of this.#activeFlows) {
+    let kind: W['kind'] | undefined;
+    let earliest = Infinity;
+    for (const { items, waitsSince } of this.#activeFlows) {
+      if (waitsSince >= earliest) continue;
       const oldest = items.find((item) => !shouldDrop(item) && !this.#options.mustWait?.(item));
-      if (oldest) return oldest.kind;
+      if (oldest) [kind, earliest] = [oldest.kind, waitsSince];
     }
-    return undefined;
+    return kind;
   }
 
   /**
@@ -125,6 +137,7 @@ export class FairQueue<W extends QueueItem> {
       blockedKeys: new Set(),
       shouldDrop,
     };
+    this.#batches += 1;
     // Counts consecutive flows with nothing eligible. After a full round of those, the batch is final.
     let idleFlows = 0;
     for (let [flow] = this.#activeFlows; flow; [flow] = this.#activeFlows) {
@@ -165,7 +178,7 @@ export class FairQueue<W extends QueueItem> {
         if (items.length === 0) this.#flows.delete(other);
       this.#evictionThreshold = Math.max(minEvictionThreshold, 2 * this.#flows.size);
     }
-    const flow = { name, items: [], credit: 0 };
+    const flow = { name, items: [], credit: 0, waitsSince: 0 };
     this.#flows.set(name, flow);
     return flow;
   }
@@ -199,6 +212,7 @@ export class FairQueue<W extends QueueItem> {
         break;
       }
       flow.credit -= cost;
+      flow.waitsSince = this.#batches;
       batch.calls.set(placement.index, item);
       batch.rows += item.rows;
     }
