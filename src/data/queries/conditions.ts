@@ -85,10 +85,11 @@ export function operandLengthOf(filter: Filter): number {
   return Math.min(longest, maxWholeOperand);
 }
 
-/** Folds before it cuts, because characters can combine across the cut. */
+/** Folds before it cuts, because characters can expand, or combine across the cut. */
 function shortened<Value>(value: Value, collation: Collation): Value | string {
-  if (!isCut(value)) return value;
+  if (typeof value !== 'string') return value;
   const folded = comparable(value, collation);
+  if (!isCut(value) && !isCut(folded)) return value;
   const isPair = (folded.codePointAt(maxWholeOperand) ?? 0) > 0xffff;
   return folded.slice(0, maxWholeOperand + (isPair ? 2 : 1));
 }

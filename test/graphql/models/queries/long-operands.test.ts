@@ -63,3 +63,13 @@ test('parents that are read in parts share one allowance of ranges', () =>
     }
     expect(reads.flatMap((read) => read.queries).length).toBeLessThanOrEqual(200 + 375);
   }));
+
+test('a value that folds to the start of a longer one does not replace it', () =>
+  withRunner(async ({ fill, count }) => {
+    const labels = ['s'.repeat(9_000), `ß${'s'.repeat(8_191)}`];
+    await fill(
+      'Task',
+      numbered(2, (n) => ({ label: labels[n] })),
+    );
+    expect(await count({ filter: { ...f.eq('label', ...labels), ignoreCase: true } })).toBe(2);
+  }));
