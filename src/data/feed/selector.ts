@@ -169,5 +169,6 @@ function describe({ index, from, to }: Selection): string {
     ...caseInsensitiveFields,
     ...(index.accentInsensitiveFields ?? []),
     ...((decimalFields ?? defaults) ? [{ decimalFields, defaults }] : []),
+    ...(index.decodings ? [{ isConverting: 'isConverting' in index && index.isConverting }] : []),
   ]);
 }

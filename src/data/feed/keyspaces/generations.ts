@@ -4,6 +4,7 @@ import type { Signer } from '../../service/signing/signer.ts';
 import type { Entry } from '../../service/store.ts';
 import { decodeFeedCursor, type FeedCursor } from '../resume/feed-cursor.ts';
 import { cursorBinding, type Selector } from '../selector.ts';
+import type { Replacement } from '../subscription/contract.ts';
 
 /** A cursor that is more generations behind its keyspace than this is rejected as invalid. */
 const maxEarlierGenerations = 100;
@@ -21,28 +22,37 @@ export function cellOfGeneration(storageName: string, { keyspace, cell }: Entry)
   throw new Error(`Keyspace "${keyspace.name}" was replaced during the read`);
 }
 
+interface CursorScope {
+  readonly keyspace: Keyspace;
+  readonly selector: Selector;
+  /** Returns the selector of a live query at each stage of its index's conversion. */
+  readonly stages: () => readonly Selector[];
+}
+
 /**
- * Decodes the cursor of a resumed subscription. Returns 'replaced' if it was issued for the same keys in another
- * generation of the keyspace, and throws BAD_USER_INPUT if it was issued for anything else.
+ * Decodes the cursor of a resumed subscription. Returns a `Replacement` if it was issued for the same keys in another
+ * generation of the keyspace or another stage of the index, and throws BAD_USER_INPUT if it was issued for anything else.
  */
 export function verifyFeedCursor(
   signer: Signer,
   token: string,
-  { keyspace, selector }: { readonly keyspace: Keyspace; readonly selector: Selector },
-): FeedCursor | 'replaced' {
-  const verify = (storageName: string): string =>
-    signer.verify('bookmark', cursorBinding({ ...selector, storageName }), token, 'after');
+  { keyspace, selector, stages }: CursorScope,
+): FeedCursor | Replacement {
+  const verify = (issuedFor: Selector): string =>
+    signer.verify('bookmark', cursorBinding(issuedFor), token, 'after');
   try {
-    return decodeFeedCursor(verify(keyspace.storageName));
+    return decodeFeedCursor(verify(selector));
   } catch (error) {
-    for (const storageName of otherStorageNames(keyspace)) {
-      try {
-        verify(storageName);
-        return 'replaced';
-      } catch {
-        // The cursor does not belong to this generation either.
+    const selectors = selector.selection ? stages() : [selector];
+    for (const storageName of [keyspace.storageName, ...otherStorageNames(keyspace)])
+      for (const other of selectors) {
+        try {
+          verify({ ...other, storageName });
+          return storageName === keyspace.storageName ? 'converted' : 'replaced';
+        } catch {
+          // The cursor does not belong to this one either.
+        }
       }
-    }
     throw error;
   }
 }

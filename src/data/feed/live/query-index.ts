@@ -1,6 +1,6 @@
 import { badInput, type StoreError } from '../../../base/errors.ts';
 import type { IndexDefinition } from '../../../replication/indexing/definition.ts';
-import { failedIndexError, findIndex } from '../../service/indexes/index-lookup.ts';
+import { failedIndexError, findIndex, requireIndex } from '../../service/indexes/index-lookup.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 
 /**
@@ -28,4 +28,16 @@ export function isConvertedSince(
   if (!before || !current || (latest.indexVersion ?? 0) < (known.indexVersion ?? 0)) return false;
   if (before.isConverting && !current.isConverting) return true;
   return before.decodings?.join() !== current.decodings?.join();
+}
+
+/** Returns the keyspace as it is before, during and after the conversion of an index, for recognizing cursors. */
+export function conversionStages(keyspace: Keyspace, name: string): readonly Keyspace[] {
+  const { isConverting: _, ...index } = requireIndex(keyspace, name);
+  const decodings = index.decodings ?? index.fields.map(() => 'scalar' as const);
+  const stages = [
+    { decodings: undefined },
+    { decodings, isConverting: true },
+    { decodings },
+  ] as const;
+  return stages.map((stage) => ({ ...keyspace, indexes: [{ ...index, ...stage }] }));
 }

@@ -25,7 +25,7 @@ import type { Hub } from '../hub/hub.ts';
 import { Holders } from '../keyspaces/holders.ts';
 import type { Generation } from '../keyspaces/keyspace-follower.ts';
 import { LiveQuery } from '../live/live-query.ts';
-import { droppedIndexError, isConvertedSince } from '../live/query-index.ts';
+import { conversionStages, droppedIndexError, isConvertedSince } from '../live/query-index.ts';
 import { QueryReader } from '../live/query-reader.ts';
 import { createLookup, detectingErasure } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
@@ -264,12 +264,21 @@ export function resumedEpoch(deps: FeedDeps, request: SubscriptionRequest): numb
 
 function resumedCursor(
   { signer }: FeedDeps,
-  { keyspace, args: { after }, replacement }: SubscriptionRequest,
+  request: SubscriptionRequest,
   selector: Selector,
 ): FeedCursor | Replacement | undefined {
+  const {
+    keyspace,
+    args: { after, index },
+    replacement,
+  } = request;
   if (replacement) return replacement;
   if (typeof after !== 'string') return undefined;
-  return verifyFeedCursor(signer, after, { keyspace, selector });
+  const stages = () =>
+    conversionStages(keyspace, index ?? '').map((stage) =>
+      selectorOf({ ...request, keyspace: stage }),
+    );
+  return verifyFeedCursor(signer, after, { keyspace, selector, stages });
 }
 
 /**

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { admin, failure, withGateways } from '../push/support.ts';
 import { withModels } from '../support.ts';
 import { schemaAdvice } from '../../../../src/data/service/health/schema-advice.ts';
+import { follow as followKeys } from '../../../feed/simulated.ts';
 
 const long = '0.10000000000000000001';
 const index = '@index(name: "byN", fields: ["group", "n"])';
@@ -59,6 +60,8 @@ test.each([false, true])(
         const events = await follow(
           'subscription { itemsChanged(where: { group: { eq: "g" }, n: { eq: 0.1 } }) { __typename } }',
         );
+        const query = { keyspace: 'Item', index: 'byN', equal: ['"g"', long] };
+        const { cursor } = await followKeys(world.gateways[0], query);
         const next = async () => (await events.next()).event.__typename;
         await directory.changeForPush('t', 'Item', (record) => ({
           ...record,
@@ -80,6 +83,12 @@ test.each([false, true])(
         await put('Item', 'a', { group: 'g', n: 7 });
         expect(await next()).toBe('ItemLeft');
         await events.close();
+        for (let [after, gaps] = [cursor, 1]; gaps >= 0; gaps--) {
+          const resumed = await followKeys(world.gateways[0], { ...query, after });
+          await world.sleep(1_000);
+          expect(resumed.lines).toEqual(Array(gaps).fill(expect.stringMatching(/^gap: The index/)));
+          after = resumed.cursor;
+        }
       },
       { validatesWrites: false },
     ),
