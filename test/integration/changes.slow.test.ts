@@ -41,14 +41,16 @@ describe('the change feed on three Postgres servers', () => {
     expect(listener.received).toEqual(['bookmark', 'x=v2']);
   });
 
-  test('does not deliver an older write that a slow replica logs after the bookmark', async () => {
+  test('delivers an older write that a slow replica logs after the bookmark only if no majority had it', async () => {
     const tenant = newTenant();
     const [v1] = states(['v1']) as [Cell];
-    await cluster.put(A, { tenant, key: 'x', cell: v1 });
+    for (const replica of [A, C]) await cluster.put(replica, { tenant, key: 'x', cell: v1 });
+    await cluster.put(A, { tenant, key: 'y', cell: v1 });
     const listener = await Listener.open(gateway(), tenant);
-    await cluster.put(B, { tenant, key: 'x', cell: v1 });
+    for (const key of 'xy') await cluster.put(B, { tenant, key, cell: v1 });
+    await listener.waitFor('y=v1');
     await listener.quiet();
-    expect(listener.received).toEqual(['bookmark']);
+    expect(listener.received).toEqual(['bookmark', 'y=v1']);
   });
 
   test('follows one key, a prefix or a range within its own tenant', async () => {
