@@ -133,6 +133,16 @@ export async function addKeepsake(app: Application): Promise<Subject | undefined
   return board && team.add('Task', board, { fields: app.draft() });
 }
 
+/** Sends one edit of a new record twice. */
+export async function repeatWrite(team: Team): Promise<void> {
+  const { app } = team;
+  const board = await team.add('Board');
+  if (!board) return;
+  const update = app.client.update({ user: board.owner, level: 'QUORUM' }, board, team.edit(board));
+  await app.insist(update);
+  await app.insist(update);
+}
+
 export async function readInEveryWay(app: Application, subject: Subject): Promise<void> {
   const { client } = app;
   const ends = subscriptionNames.map((via) => client.subscribe(guest, subject, via));

@@ -15,7 +15,7 @@ import type { World } from '../../world/world.ts';
 import { geographyOf, initialCopies } from '../regions/geography.ts';
 import { Application } from './application.ts';
 import { crossRetries, raceCascade, strandMove } from './episodes.ts';
-import { addKeepsake, importOf, readInEveryWay, work } from './operations.ts';
+import { addKeepsake, importOf, readInEveryWay, repeatWrite, work } from './operations.ts';
 import type { Stage } from './schema.ts';
 import { SimulatedDriver, tenant } from './simulated-driver.ts';
 import { Team } from './team.ts';
@@ -138,6 +138,8 @@ export async function secondPhase(
   await withFaults(world, [work(next, stepsPerPhase), restore(run), ...alongside()]);
   await new Moves(world).settle();
   await recover(world);
+  // About one seed in 500 draws no retry.
+  if (activityOf(app.history).get('repeated writes') === 0) await repeatWrite(next);
   await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
 }
 
