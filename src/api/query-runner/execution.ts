@@ -66,7 +66,7 @@ export interface ExecutionDeps {
   readonly readableOf?: ((model: Model) => Promise<ReadableRecords | undefined>) | undefined;
   readonly maxPageSize: number;
   readonly reports: PlanReports;
-  /** What the field's earlier attempts have shown. */
+  /** The outcomes of the field's earlier attempts. */
   readonly retries: {
     readonly restarts: Restarts;
     readonly detour: OwnerDetour;

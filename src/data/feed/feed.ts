@@ -56,7 +56,7 @@ export function createFeed(deps: FeedDeps): RunningFeed {
     async subscribe(caller, args) {
       const keyspace = await requireIndexedKeyspace(deps, caller, args);
       const request = { caller, keyspace, args };
-      // The cursor may come from a gateway that is ahead. Only its topology can tell whether the keys have moved.
+      // The cursor may come from a gateway that is ahead. Only its topology shows whether the keys have moved.
       if (resumedEpoch(deps, request) > epoch()) await deps.refreshTopology?.();
       const first = createSubscription(shared, request);
       const follower = new KeyspaceFollower({

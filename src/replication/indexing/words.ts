@@ -5,7 +5,7 @@
 import { foldAccents, parseTable } from './fold-case.ts';
 import { wordCharacters } from './word-tables.generated.ts';
 
-/** What the `wordsOf` a text must include. A search with no words and no prefix matches everything. */
+/** The words that a matching text must have. A search with no words and no prefix matches everything. */
 export interface Search {
   /** Distinct whole words. */
   readonly words: readonly string[];

@@ -24,7 +24,7 @@ interface QueryField {
   readonly isList: boolean;
 }
 
-/** The fields that an index query fixes with `equal`, as far as rules cannot tell its matches apart by them. */
+/** The fields that an index query fixes with `equal`, as far as rules cannot distinguish its matches by them. */
 export class QueryFields {
   readonly #request: UserRequest;
   readonly #index: string;

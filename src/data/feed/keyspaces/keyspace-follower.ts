@@ -136,7 +136,7 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
     const isLive = await next.subscription
       .start(this.#options.limits.readyMs, { bookmark: false })
       .catch((error: unknown) => {
-        // All queries of an index restart together, and each can go on until the gateway has capacity for it.
+        // All queries of an index restart together, and each can continue until the gateway has capacity for it.
         if (replacement === 'converted' && error instanceof StoreError && error.retryable)
           return false;
         throw error;

@@ -34,7 +34,7 @@ export interface Demands {
   readonly witnesses?: readonly string[];
 }
 
-/** What a query has learned from its watches that broke. */
+/** A query's record of its failed watches. */
 export interface Restarts {
   count: number;
   /** The replicas that failed or were slow, latest last. They are the last choice of witnesses. */
