@@ -224,7 +224,12 @@ class Device {
   }
 }
 
-async function openTab(world, sub, { path = '/graphql', ...options } = {}, device = new Device()) {
+async function openTab(
+  world,
+  sub,
+  { path = '/graphql', release = { connect }, ...options } = {},
+  device = new Device(),
+) {
   devices.set(device.id, device);
   const tokenOf = (name) => userToken(world.edge.url, { sub: name });
   const tab = { device, tokenOf, token: await tokenOf(sub), isClosed: false };
@@ -234,7 +239,7 @@ async function openTab(world, sub, { path = '/graphql', ...options } = {}, devic
     setItem: (key, value) => items.set(key, value),
     removeItem: (key) => items.delete(key),
   };
-  const client = connect(`${world.edge.origin}${path}?device=${device.id}`, {
+  const client = release.connect(`${world.edge.origin}${path}?device=${device.id}`, {
     credential: () => (tab.isClosed ? undefined : tab.token),
     outbox: device.outboxFor(tab),
     retry: { firstDelayMs: 10 },
