@@ -1,5 +1,6 @@
 import { assembleSchemas } from '../../src/app/assembly/schemas.ts';
 import { assembleStore } from '../../src/app/assembly/store.ts';
+import { derive } from '../../src/api/graphql/derived/derive.ts';
 import { createEngine } from '../../src/api/graphql/engine.ts';
 import { rootSource } from '../../src/base/json/source.ts';
 import { stringifyResult } from '../../src/base/json/raw.ts';
@@ -75,7 +76,10 @@ export function createFakeGateway() {
       principal: claims ? { tenant, role: 'USER', claims } : { tenant, role: 'ADMIN' },
       transport: 'http',
       preferences: {
-        ...parsePreferences(() => undefined, { noCache: extensions.noCache }),
+        ...parsePreferences(() => undefined, {
+          noCache: extensions.noCache,
+          quorate: extensions.quorate,
+        }),
         ...(typeof level === 'object' ? level : { read: level, write: level }),
       },
       variablesSource: () => rootSource(JSON.stringify(variables)),
@@ -92,7 +96,7 @@ export function createFakeGateway() {
     const result =
       errors.length > 0
         ? { errors }
-        : await engine.execute({ document, variables: parsed, context, models });
+        : await engine.execute(derive({ document, variables: parsed, context, models }));
     const plain = parseExact(stringifyResult(result));
     const { keyspace, key } = variables;
     if (query.startsWith('mutation') && key !== undefined && !plain.errors)

@@ -8,6 +8,7 @@ import {
   type ValidationRule,
 } from 'graphql';
 import { auditedAdmission, recordRejections } from './audit.ts';
+import { withReply } from './derived/extension.ts';
 import { errorSourceOf } from './error-source.ts';
 import { codeOf } from './extensions/resolver-errors.ts';
 import { createQuotaGate, type QuotaGate } from './quota-gate.ts';
@@ -172,7 +173,7 @@ export function createEngine(
       const masked = withPayloadErrors(mask(result), operation);
       recordOperation(operation, masked, services.clock.monotonicMs() - startedMs);
       warnOfScans?.(operation.context);
-      return withPlan(masked, operation.context);
+      return withPlan(withReply(masked, operation.context.reply), operation.context);
     },
     async subscribe(operation) {
       const startedMs = services.clock.monotonicMs();

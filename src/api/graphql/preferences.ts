@@ -1,5 +1,6 @@
 import { levels, type LevelName } from '../../data/metadata/levels.ts';
 import { badInput } from '../../base/errors.ts';
+import { parseExtension } from './derived/extension.ts';
 import type { Preferences } from './request-context.ts';
 
 /** These names are used both as HTTP headers and as `connection_init` parameters. */
@@ -19,13 +20,16 @@ export function parsePreferences(
   header: (name: string) => string | undefined,
   extensions: unknown,
 ): Preferences {
-  const { session, noCache, plan } = (extensions ?? {}) as Readonly<Record<string, unknown>>;
+  const { session, noCache, plan, quorate } = (extensions ?? {}) as Readonly<
+    Record<string, unknown>
+  >;
   const preferences = {
     ...parseLevels(header(consistencyHeader)),
     ...parseTraceContext(header, extensions),
     ...(header('cache-control')?.includes('no-cache') && { isNoCache: true, bypassesCache: true }),
     ...(noCache === true && { isNoCache: true, refusesStale: true }),
     ...(plan === true && { showsPlan: true }),
+    ...(quorate !== undefined && { quorate: parseExtension(quorate) }),
   };
   if (session === undefined) return { ...preferences, ...parseSession(header(sessionHeader)) };
   if (typeof session !== 'string')

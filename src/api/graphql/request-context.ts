@@ -18,6 +18,7 @@ import type { TenantAdministration } from '../../security/tenancy/administration
 import { hasRole, type Principal } from '../../security/tenancy/principal.ts';
 import type { TopologyAdmin } from '../../data/topology/administration.ts';
 import type { JsonSource } from '../../base/json/source.ts';
+import type { QuorateExtension } from './derived/extension.ts';
 import { ReadLoader } from './read-loader.ts';
 import type { RuleAdministration } from '../../security/access/administration.ts';
 
@@ -54,6 +55,7 @@ export interface Preferences {
   readonly refusesStale?: boolean;
   /** Set by `extensions.plan`. */
   readonly showsPlan?: boolean;
+  readonly quorate?: QuorateExtension | undefined;
   readonly read?: LevelName | undefined;
   readonly write?: LevelName | undefined;
   readonly session?: string | undefined;
@@ -100,6 +102,8 @@ export interface RequestContext extends Services {
   };
   /** Session tokens to return with the response. */
   readonly outgoing: { sessions: readonly string[] };
+  /** The response's `extensions.quorate`, to which resolvers may add. Undefined unless the request has that extension. */
+  readonly reply: Record<string, unknown> | undefined;
 }
 
 export interface RequestOptions {
@@ -160,5 +164,6 @@ export function createRequestContext(services: Services, request: RequestOptions
     responseReservation: reservation ? undefined : activeReservation,
     reads: new ReadLoader(services.store),
     outgoing: { sessions: [] },
+    reply: request.preferences.quorate && {},
   };
 }

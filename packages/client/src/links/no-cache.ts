@@ -1,4 +1,5 @@
 import type { ApolloLink } from '@apollo/client';
+import { withExtensions } from './extension.ts';
 
 /**
  * Keeps a gateway from serving an operation from memory, and leaves its level unchanged.
@@ -16,8 +17,4 @@ export function bypassingGatewayCache(request: ApolloLink.Request): ApolloLink.R
   const { http } = (request.context ?? {}) as { http?: object };
   const context = { ...request.context, http: withExtensions(http) };
   return { ...request, context, extensions: { ...request.extensions, noCache: true } };
-}
-
-function withExtensions(http: object | undefined) {
-  return { ...http, includeExtensions: true };
 }

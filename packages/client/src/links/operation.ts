@@ -12,10 +12,11 @@ import {
   keyedMutations,
   readOnlyMutations,
 } from './built-in-fields.ts';
+import { extensionOf } from './extension.ts';
 
-/** Returns the operation type as a string, which avoids importing the enum from graphql-js. */
-export function operationTypeOf({ operationType }: ApolloLink.Operation): string {
-  return operationType;
+/** Returns the operation type as a string, which avoids importing the enum from graphql-js. A followed query is a subscription. */
+export function operationTypeOf(operation: ApolloLink.Operation): string {
+  return extensionOf(operation)?.['follow'] ? 'subscription' : operation.operationType;
 }
 
 /** Returns whether Apollo's cache receives the operation's results. Hooks update the cache themselves. */

@@ -14,11 +14,11 @@ export interface SchemaVersionContext {
 /** Sends a query or a mutation, and resolves to its response even if that has errors. */
 export function exchange(
   transport: Transport,
-  { query, variables }: Request,
+  { query, variables, extension }: Request,
   context: object,
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
-    transport.observe(query, variables, context).subscribe({
+    transport.observe(query, variables, { quorateExtension: extension, ...context }).subscribe({
       next: (result) => resolve(result as Response),
       error: (error: unknown) => reject(asError(error)),
       complete: () => reject(new Error('The link completed without a response.')),

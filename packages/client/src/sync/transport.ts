@@ -10,6 +10,7 @@ import { isMutationOperation } from '@apollo/client/utilities';
 import { deniesUser } from '../access.ts';
 import { asError } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
+import { withExtensions, type ExtensionContext } from '../links/extension.ts';
 import { bypassingGatewayCache } from '../links/no-cache.ts';
 
 type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
@@ -83,13 +84,15 @@ export class Transport {
     const client = this.#client;
     const { mutate, watchQuery } = client.defaultOptions;
     const defaults = isMutationOperation(document) ? mutate : watchQuery;
+    const { quorateExtension: quorate } = context as ExtensionContext;
+    const merged = { ...client.defaultContext, ...defaults?.context, ...context };
     const request = {
       query: client.documentTransform.transformDocument(document),
       variables: variables as OperationVariables,
+      ...(quorate && { extensions: { quorate } }),
       context: {
-        ...client.defaultContext,
-        ...defaults?.context,
-        ...context,
+        ...merged,
+        ...(quorate && { http: withExtensions(merged.http as object | undefined) }),
         quorateUser: this.#user,
         quorateBypassesCache: true,
       },

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { getOperationAST, OperationTypeNode } from 'graphql';
+import { derive } from '../../graphql/derived/derive.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Api, Engine } from '../../graphql/engine.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
@@ -71,12 +72,6 @@ async function run(
     const document = engine.parse(source);
     const selection = engine.selectSchema(document, principal, { api });
     const models = selection instanceof Promise ? await selection : selection;
-    const errors = engine.validate(document, principal, { models });
-    const schemaVersion = models?.pushed.version;
-    if (errors.length > 0) return resultReply({ errors }, { mediaType, schemaVersion });
-    const kind = getOperationAST(document, operationName)?.operation;
-    if (kind === OperationTypeNode.SUBSCRIPTION || engine.usesCustomFields(document))
-      return { admitted, source };
     const context = createRequestContext(services, {
       principal,
       reservation,
@@ -85,7 +80,14 @@ async function run(
       preferences: parsePreferences((name) => incoming.header(name), extensions),
       variablesSource,
     });
-    const result = await engine.execute({ document, operationName, variables, context, models });
+    const operation = derive({ document, operationName, variables, context, models });
+    const errors = engine.validate(operation.document, principal, { models });
+    const schemaVersion = models?.pushed.version;
+    if (errors.length > 0) return resultReply({ errors }, { mediaType, schemaVersion });
+    const kind = getOperationAST(operation.document, operationName)?.operation;
+    if (kind === OperationTypeNode.SUBSCRIPTION || engine.usesCustomFields(operation.document))
+      return { admitted, source };
+    const result = await engine.execute(operation);
     const { header, extension } = responseSession(context);
     return resultReply(withSession(result, extension), {
       mediaType,

@@ -7,6 +7,7 @@ import {
 } from 'graphql';
 import type { SubscribePayload } from 'graphql-ws';
 import { badInput, StoreError } from '../../../base/errors.ts';
+import { derive } from '../../graphql/derived/derive.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Api, Engine, Selection } from '../../graphql/engine.ts';
 import { memberAt, rootSource } from '../../../base/json/source.ts';
@@ -23,9 +24,9 @@ import {
 import { responseSession } from '../../graphql/resolvers/sessions.ts';
 import { estimateParseOverhead } from '../../../security/quotas/parse-overhead.ts';
 import { apiAt, pathOf } from '../api-paths.ts';
-import { hostedOperationOf, hostOperation, withApiVariable } from '../yoga/hosted-operation.ts';
+import { hostedOperationOf, hostOperation, withRequestVariable } from '../yoga/hosted-operation.ts';
 import { withLateErrors } from '../yoga/late-errors.ts';
-import type { TenantSchemas } from '../yoga/tenant-schemas.ts';
+import { deriveParams, type TenantSchemas } from '../yoga/tenant-schemas.ts';
 import type { QuorateYoga } from '../yoga/yoga.ts';
 import { getConnectionParam, getString, type Connection } from './operation.ts';
 
@@ -124,14 +125,14 @@ function prepareInEngine(
 ): Prepared | Promise<Prepared> {
   const document = engine.parse(source);
   const prepare = (models: Selection): Prepared => {
-    const errors = engine.validate(document, options.principal, { models });
-    if (errors.length > 0) return { errors };
     const context = createRequestContext(services, options);
     const operationName = payload.operationName ?? undefined;
     const variables = payload.variables ?? {};
-    const operation = { document, operationName, variables, context, models };
+    const operation = { ...derive({ document, operationName, variables, context, models }) };
+    const errors = engine.validate(operation.document, options.principal, { models });
+    if (errors.length > 0) return { errors };
     return {
-      document,
+      document: operation.document,
       execute: async () => addSession(await engine.execute(operation), context),
       // The socket keeps this object while the subscription is open, which must not keep an evicted schema alive.
       subscribe: () => engine.subscribe(operation).finally(() => (operation.models = undefined)),
@@ -149,23 +150,25 @@ function prepareInYoga(
 ): Prepared | Promise<Prepared> {
   const context = { ...connection, params: { ...payload, query: source } };
   hostOperation(context, { ...options, api }, deps);
-  const prepare = () => prepareWithHooks(context, { source, payload, api }, deps);
+  const prepare = () => {
+    context.params = deriveParams(context, context.params);
+    return prepareWithHooks(context, withRequestVariable(context.params, api), deps);
+  };
   return deps.tenantSchemas.select(context, source)?.then(prepare) ?? prepare();
 }
 
 function prepareWithHooks(
   context: object,
-  { source, payload, api }: Omit<Message, 'options'>,
+  { query, operationName, variables: variableValues }: SubscribePayload,
   deps: OperationDeps,
 ): Prepared {
   const { end } = hostedOperationOf(context);
   const { schema, ...hooks } = deps.yoga.getEnveloped(context) as Enveloped;
-  const document = hooks.parse(source);
+  const document = hooks.parse(query);
   const errors = hooks.validate(schema, document);
   if (errors.length > 0) return { errors };
   const toErrorResult = (error: unknown) => ({ errors: [deps.engine.publicError(error)] });
   const run = async (step: 'execute' | 'subscribe') => {
-    const { operationName, variables: variableValues } = withApiVariable(payload, api);
     const contextValue = await hooks.contextFactory();
     return hooks[step]({ schema, document, operationName, variableValues, contextValue });
   };

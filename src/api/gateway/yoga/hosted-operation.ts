@@ -55,22 +55,30 @@ export function hostOperation(
 }
 
 /** It is not a GraphQL name, so no operation can declare it. */
-const apiVariable = 'quorate:api';
+const requestVariable = 'quorate:api';
 
-/**
- * Adds the endpoint to the variables that plugins see. A response cache identifies an operation by its text and
- * variables, and would otherwise return the result of `/graphql` at `/app/graphql`.
- */
-export function withApiVariable<
-  Params extends { readonly variables?: Variables | null | undefined },
->(params: Params, api: Api): Params {
-  if (api === 'main') return params;
-  return { ...params, variables: { ...params.variables, [apiVariable]: api } };
+export interface Params {
+  readonly query?: string;
+  readonly operationName?: string | null | undefined;
+  readonly variables?: Variables | null | undefined;
+  readonly extensions?: Variables | null | undefined;
 }
 
-export function withoutApiVariable(variables: Variables): Variables {
-  if (!(apiVariable in variables)) return variables;
-  return Object.fromEntries(Object.entries(variables).filter(([name]) => name !== apiVariable));
+/**
+ * Adds the endpoint and `extensions.quorate` to the variables that plugins see. A response cache identifies an operation
+ * by its text and variables, and would otherwise return the result of `/graphql` at `/app/graphql`. A caller's own value
+ * is replaced, so that it cannot fill the cache for other requests.
+ */
+export function withRequestVariable<P extends Params>(params: P, api: Api): P {
+  const extension = params.extensions?.['quorate'];
+  if (api === 'main' && !extension && !params.variables?.[requestVariable]) return params;
+  const value = extension ? `${api} ${JSON.stringify(extension)}` : api;
+  return { ...params, variables: { ...params.variables, [requestVariable]: value } };
+}
+
+export function withoutRequestVariable(variables: Variables): Variables {
+  if (!(requestVariable in variables)) return variables;
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => name !== requestVariable));
 }
 
 export function hostedOperationOf(context: unknown): HostedOperation {

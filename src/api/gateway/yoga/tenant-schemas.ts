@@ -1,9 +1,11 @@
-import type { DocumentNode, GraphQLSchema } from 'graphql';
+import { print, type DocumentNode, type GraphQLSchema } from 'graphql';
 import type { Plugin } from 'graphql-yoga';
+import { memoize } from '../../../base/runtime/memoize.ts';
+import { derive } from '../../graphql/derived/derive.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Engine, Selection } from '../../graphql/engine.ts';
 import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';
-import { findHostedOperation, hostedOperationOf } from './hosted-operation.ts';
+import { findHostedOperation, hostedOperationOf, type Params } from './hosted-operation.ts';
 
 type GetEnveloped = (context?: never) => { readonly schema: unknown };
 
@@ -52,13 +54,35 @@ export function createTenantSchemas(engine: Engine) {
     onYogaInit: ({ yoga }) => void Object.assign(yoga, { getEnveloped: wrap(yoga.getEnveloped) }),
     onSchemaChange: ({ schema }) => void (base = schema as GraphQLSchema),
     // This hook also runs if a plugin has supplied the result, whose response must name the schema's version too.
-    onParams: ({ params, context, setParamsHandler }) =>
-      selectInTurn(context, params.query ?? '')?.catch((error: unknown) =>
-        setParamsHandler(() => ({ errors: [engine.publicError(error)] })),
-      ),
+    onParams({ params, context, setParams, setParamsHandler }) {
+      const finish = (): void => setParams(deriveParams(context, params));
+      const fail = (error: unknown): void =>
+        setParamsHandler(() => ({ errors: [engine.publicError(error)] }));
+      const selecting = selectInTurn(context, params.query ?? '');
+      if (!selecting) finish();
+      return selecting?.then(finish, fail);
+    },
   };
 
   return { select, plugin };
+}
+
+const textOf = memoize((document: DocumentNode) => print(document));
+
+/** Call it after `select`. A derived document gets its own text, by which plugins cache parsing, validation and results. */
+export function deriveParams<P extends Params>(context: object, params: P): P {
+  const hosted = hostedOperationOf(context);
+  const request = requestContextOf(context as HostContext);
+  if (!hosted.parsed || !request.preferences.quorate) return params;
+  const { document, variables } = derive({
+    document: hosted.parsed.document,
+    operationName: params.operationName ?? undefined,
+    variables: params.variables ?? {},
+    context: request,
+    models: hosted.models,
+  });
+  if (document !== hosted.parsed.document) hosted.parsed = { source: textOf(document), document };
+  return { ...params, query: hosted.parsed.source, variables };
 }
 
 export type TenantSchemas = ReturnType<typeof createTenantSchemas>;

@@ -19,7 +19,11 @@ import { selectMediaType } from '../graphql-http/accept.ts';
 import { notAcceptableError } from '../graphql-http/admission.ts';
 import type { YogaDeps } from './deps.ts';
 import { exchangeKey, type Exchange, type HttpContext } from './exchange.ts';
-import { findHostedOperation, hostedOperationOf, withoutApiVariable } from './hosted-operation.ts';
+import {
+  findHostedOperation,
+  hostedOperationOf,
+  withoutRequestVariable,
+} from './hosted-operation.ts';
 
 const requestOf = (context: unknown) => requestContextOf(context as HostContext);
 
@@ -53,7 +57,7 @@ export function useExecution({ engine, watch, extensions }: YogaDeps): Plugin {
   const hasPlugins = (extensions?.plugins?.length ?? 0) > 0;
   const operationOf = (args: ExecutionArgs, executor: Executor): Operation => {
     const { document, operationName, variableValues, contextValue } = args;
-    const variables = withoutApiVariable(variableValues ?? {});
+    const variables = withoutRequestVariable(variableValues ?? {});
     const hosted = hostedOperationOf(contextValue);
     hosted.variables = variables;
     return {

@@ -11,7 +11,7 @@ import {
 } from '../graphql-http/operation-request.ts';
 import type { YogaDeps } from './deps.ts';
 import { exchangeOf, handoverKey, type Exchange, type HttpContext } from './exchange.ts';
-import { hostOperation, withApiVariable } from './hosted-operation.ts';
+import { hostOperation, withRequestVariable } from './hosted-operation.ts';
 
 /** The part of a parsed operation that Yoga's parameters cannot hold. */
 type Details = Pick<OperationRequest, 'variablesSource'> | { readonly error: unknown };
@@ -56,7 +56,7 @@ export function useParams(deps: YogaDeps, mainPath: () => string): Plugin {
         (params.query || resolvesIds ? admit(params, exchange, deps) : undefined);
       const api = apiAt(pathOf(request.url), mainPath());
       if (query !== undefined) admittedSources.set(context, query);
-      setParams(withApiVariable(query === undefined ? params : { ...params, query }, api));
+      setParams(withRequestVariable(query === undefined ? params : { ...params, query }, api));
       const { incoming, admitted, isBatch } = exchange;
       const preferences = parsePreferences((name) => incoming.header(name), params.extensions);
       const options = {

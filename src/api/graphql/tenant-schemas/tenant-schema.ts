@@ -1,4 +1,4 @@
-import type { DocumentNode, GraphQLError, GraphQLSchema } from 'graphql';
+import { visit, type DocumentNode, type GraphQLError, type GraphQLSchema } from 'graphql';
 import { StoreError } from '../../../base/errors.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
 import type { PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
@@ -38,6 +38,7 @@ interface Derived {
   readonly errors: WeakMap<DocumentNode, readonly GraphQLError[]>;
   /** The last result that had a `sizeKeyOf`. */
   readonly metrics: WeakMap<DocumentNode, { size: DocumentMetrics; key: string }>;
+  readonly documents: WeakMap<DocumentNode, Map<string, DocumentNode>>;
   documentBytes: number;
 }
 
@@ -174,6 +175,30 @@ export class TenantSchema {
     return errors;
   }
 
+  /** Caches a document that is derived from `source`. `key` must name everything else that `build` depends on. */
+  derive(source: DocumentNode, key: string, build: () => DocumentNode): DocumentNode {
+    const cached = this.#derived.documents.get(source)?.get(key);
+    if (cached) return cached;
+    const { kind, definitions } = build();
+    let tokenCount = 0;
+    visit(
+      { kind, definitions },
+      {
+        Name: () => {
+          tokenCount++;
+        },
+      },
+    );
+    const document = { kind, definitions, tokenCount };
+    if (this.#derived.documentBytes > maxDocumentBytes) this.#derived = this.#createDerived();
+    const { documents } = this.#derived;
+    const variants = documents.get(source) ?? new Map<string, DocumentNode>();
+    documents.set(source, variants.set(key, document));
+    this.#derived.documentBytes += 2 * key.length + estimateDocumentBytes(document, []);
+    this.#options.onResize(this);
+    return document;
+  }
+
   measure(document: DocumentNode, variables: Variables): DocumentMetrics {
     const cached = this.#derived.metrics.get(document);
     if (cached && cached.key === sizeKeyOf(cached.size, variables)) return cached.size;
@@ -189,6 +214,7 @@ export class TenantSchema {
       runner: createRunner(this.visible, this.schema, this.#options.compiled),
       errors: new WeakMap(),
       metrics: new WeakMap(),
+      documents: new WeakMap(),
       documentBytes: 0,
     };
   }

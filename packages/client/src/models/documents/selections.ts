@@ -16,6 +16,8 @@ import type { ListSpec } from '../schema/list-spec.ts';
 export interface Request {
   readonly query: DocumentNode;
   readonly variables: Values;
+  /** Sent as `extensions.quorate`. */
+  readonly extension?: Values;
 }
 
 /** All occurrences of one response key, merged as execution merges them. */

@@ -1,0 +1,35 @@
+import type { ExecutionResult } from 'graphql';
+import { badInput } from '../../../base/errors.ts';
+import { withExtension } from '../execution/plain-result.ts';
+import { invalidMember } from './invalid-member.ts';
+
+/** Each parser gets a member of `extensions.quorate` that is present, and throws `invalidMember` for a bad one. */
+const parsers = {
+  records(value: unknown): boolean {
+    if (typeof value !== 'boolean') throw invalidMember('records', 'a boolean');
+    return value;
+  },
+};
+
+/** What a request asks for beyond its document. */
+export type QuorateExtension = {
+  readonly [Name in keyof typeof parsers]?: ReturnType<(typeof parsers)[Name]>;
+};
+
+/** Throws BAD_USER_INPUT. Unknown members are ignored, because a client may be newer than the gateway. */
+export function parseExtension(value: unknown): QuorateExtension | undefined {
+  if (value === undefined || value === null) return undefined;
+  if (typeof value !== 'object' || Array.isArray(value))
+    throw badInput('Extension "quorate" must be an object.', 'extensions.quorate');
+  const parsed: Record<string, unknown> = {};
+  for (const [name, parse] of Object.entries(parsers)) {
+    const member = (value as Record<string, unknown>)[name];
+    if (member !== undefined && member !== null) parsed[name] = parse(member);
+  }
+  return parsed;
+}
+
+/** Adds the response's `extensions.quorate`. Its presence tells a client that the gateway knows the extension. */
+export function withReply(result: ExecutionResult, reply: object | undefined): ExecutionResult {
+  return reply ? withExtension(result, 'quorate', reply) : result;
+}
