@@ -32,7 +32,7 @@ export type ErrorCode = keyof typeof errorTable;
 
 /**
  * A part of a message that a caller may need to change. The author marks it, so that no caller depends on the wording:
- * - `step` is the read or write that failed, which need not be what the user asked for.
+ * - `step` is the verb of a failed read, which may have been only a step of a write.
  * - `field` is the stored path of a record's field, which may have been renamed.
  * - `name` is an argument, option or term that another command or query calls something else.
  * - `option` recommends an option that only some commands have.
@@ -85,16 +85,8 @@ export function cannot(
   keyspace: string,
   problem: Phrase,
 ): Phrase {
-  return phrase`${marked('step', `Cannot ${action} keyspace "${keyspace}": `)}${problem}`;
-}
-
-/** Returns the text without its step, or undefined if it has none. */
-export function withoutStep(message: Phrase): string | undefined {
-  const parts = partsOf(message);
-  const index = parts.findIndex(({ role }) => role === 'step');
-  if (index < 0) return undefined;
-  const problem = textOf(parts.slice(index + 1));
-  return textOf(parts.slice(0, index)) + problem.charAt(0).toUpperCase() + problem.slice(1);
+  const verb = action === 'write to' ? action : marked('step', action);
+  return phrase`Cannot ${verb} keyspace "${keyspace}": ${problem}`;
 }
 
 function partsOf(value: Phrase | number): readonly MessagePart[] {

@@ -19,27 +19,13 @@ afterAll(() => {
     else Reflect.deleteProperty(globalThis, name);
 });
 
-const refuse = (code, outcome, message, path?, explanation?) => () =>
-  Response.json({ errors: [{ message, path, extensions: { code, outcome, explanation } }] });
-const tooFew = 'keyspace "a": not enough replicas are reachable.';
-const noQuorum = (outcome, step, start = '') =>
-  refuse(
-    'QUORUM_UNAVAILABLE',
-    outcome,
-    `${start}${step} ${tooFew}`,
-    undefined,
-    `${start}Not enough replicas are reachable.`,
-  );
-const unexplained = refuse('QUORUM_UNAVAILABLE', 'NONE', `Cannot write to ${tooFew}`);
+const refuse = (code, outcome, message, path?) => () =>
+  Response.json({ errors: [{ message, path, extensions: { code, outcome } }] });
 
 test.each([
-  ['a failed read', noQuorum('NONE', 'Cannot read from'), false, /^Not enough replicas/],
-  ['a failed scan', noQuorum('NONE', 'Cannot read a range from'), false, /^Not enough replicas/],
-  ['a failed write', noQuorum('NONE', 'Cannot write to'), false, /^Not enough replicas/],
-  ['a failed write at an older gateway', unexplained, false, /^Cannot write to keyspace/],
-  ['a slow read', refuse('READ_TIMEOUT', 'NONE', 'Read timed out.'), false, /^Too few replicas/],
+  ['too few replicas', refuse('QUORUM_UNAVAILABLE', 'NONE', 'Too few.'), false, /^Too few/],
   ['a denial', refuse('FORBIDDEN', 'NONE', 'Denied.', ['put']), false, /^Denied/],
-  ['an interruption', noQuorum('UNKNOWN', 'Cannot read from', 'Stopped. '), true, /^Stopped\. Not/],
+  ['an interruption', refuse('QUORUM_UNAVAILABLE', 'UNKNOWN', 'Stopped.'), true, /^Stopped/],
   ['a lost lease', refuse('CONTENDED', 'UNKNOWN', 'Replaced.'), true, /^Replaced/],
   ['missing acknowledgments', refuse('WRITE_UNCERTAIN', 'UNKNOWN', '1 of 2.'), true, /^1 of 2/],
   ['a bug', refuse('INTERNAL_SERVER_ERROR', 'UNKNOWN', 'Unexpected.'), true, /^Unexpected/],
@@ -60,7 +46,7 @@ test.each([
           ...(isUnknown && isWrite && document === PutDocument
             ? { title: `The attempt to ${action} may or may not have succeeded.`, check }
             : { title: `Could not ${action}.` }),
-          reason: isWrite ? expect.stringMatching(reason) : error.message,
+          reason: expect.stringMatching(reason),
         });
       }
     }

@@ -285,8 +285,7 @@ browserTest.each(failingActions)(
     let extensions;
     await intercept(page, 'mutation', (route) => {
       if (route.request().postDataJSON().variables.dryRun) return route.fallback();
-      const message = 'Cannot read from keyspace "a": too few replicas.';
-      const error = { message, extensions: { ...extensions, explanation: 'Too few replicas.' } };
+      const error = { message: 'Too few replicas.', extensions };
       return route.fulfill({ json: { errors: [error] } });
     });
     if (input.length > 0) await page.getByLabel(input[0], { exact: true }).fill(input[1]);
@@ -296,10 +295,10 @@ browserTest.each(failingActions)(
       return alert.innerText();
     };
     extensions = { code: 'QUORUM_UNAVAILABLE', outcome: 'NONE' };
-    expect(await submit(buttons, `Could not ${action}.`)).not.toMatch(/Cannot read|may have/);
+    expect(await submit(buttons, `Could not ${action}.`)).not.toMatch(/may have/);
     extensions = { code: 'CONTENDED', outcome: 'UNKNOWN' };
     const again = buttons.filter((name) => name !== 'Start from an example');
     const text = await submit(again, `The attempt to ${action} may or may not have succeeded.`);
-    expect(text).not.toMatch(/Cannot read|Could not|Nothing was|not applied/);
+    expect(text).not.toMatch(/Could not|Nothing was|not applied/);
   },
 );

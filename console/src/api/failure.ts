@@ -64,19 +64,9 @@ export interface Failure {
 
 /** Names the action that failed, or says that its outcome is unknown. */
 export function describeFailure(error: ActionError): Failure {
-  const { action, message } = error;
+  const { action, message: reason } = error;
   const check = actions[action];
-  if (check === null) return { title: `Could not ${action}.`, reason: message, check: undefined };
-  const reason = withoutStep(error);
-  return isUncertain(error)
+  return check !== null && isUncertain(error)
     ? { title: `The attempt to ${action} may or may not have succeeded.`, reason, check }
     : { title: `Could not ${action}.`, reason, check: undefined };
-}
-
-/** A message names the step that failed. That is often a read, which precedes many writes. */
-function withoutStep(error: RequestError): string {
-  if (error.code === 'READ_TIMEOUT' && !isUncertain(error))
-    return 'Too few replicas responded in time.';
-  const { explanation } = error.details;
-  return typeof explanation === 'string' ? explanation : error.message;
 }

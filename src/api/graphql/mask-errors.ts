@@ -1,5 +1,11 @@
 import { GraphQLError } from 'graphql';
-import { errorTable, StoreError, withoutStep, type ErrorCode } from '../../base/errors.ts';
+import {
+  errorTable,
+  replaceMarked,
+  StoreError,
+  textOf,
+  type ErrorCode,
+} from '../../base/errors.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import { levels } from '../../data/metadata/levels.ts';
@@ -23,6 +29,8 @@ interface Deps {
 }
 
 const publicErrors = new WeakSet<GraphQLError>();
+/** The causes of public errors, whose messages still have their marks. */
+const causes = new WeakMap<GraphQLError, StoreError>();
 
 /**
  * Converts an error to one that is safe to send, with `code`, `outcome` and `retryable` extensions.
@@ -33,8 +41,11 @@ export function publicError(error: unknown, { log, random, isExtended }: Deps): 
   const graphqlError = isGraphqlError(error) ? error : undefined;
   if (graphqlError && publicErrors.has(graphqlError)) return graphqlError;
   const storeError = findStoreError(error);
-  if (storeError !== undefined)
-    return withExtensions(storeError.message, graphqlError, extensionsOf(storeError));
+  if (storeError !== undefined) {
+    const masked = withExtensions(storeError.message, graphqlError, extensionsOf(storeError));
+    causes.set(masked, storeError);
+    return masked;
+  }
   const request =
     graphqlError &&
     ((isExtended ? toExtensionError(graphqlError) : undefined) ?? toRequestError(graphqlError));
@@ -64,16 +75,26 @@ export function publicError(error: unknown, { log, random, isExtended }: Deps): 
  */
 export function withMutationOutcome(error: GraphQLError): GraphQLError {
   const { message, path = [], extensions } = error;
-  if (path.length < 2 || extensions['outcome'] !== 'NONE' || !isPublicCode(extensions['code']))
-    return error;
+  if (path.length < 2) return asFailedMutation(error);
+  if (extensions['outcome'] !== 'NONE' || !isPublicCode(extensions['code'])) return error;
   const start = 'The mutation has run, but a part of its result cannot be read.';
-  const { explanation } = extensions;
   return withExtensions(`${start} ${message}`, error, {
     ...extensions,
-    ...(typeof explanation === 'string' && { explanation: `${start} ${explanation}` }),
     outcome: 'UNKNOWN',
     retryable: false,
   });
+}
+
+/** Many writes start with a read, possibly of another keyspace. Its failure must name what the caller asked for. */
+function asFailedMutation(error: GraphQLError): GraphQLError {
+  const cause = causes.get(error);
+  if (!cause) return error;
+  const message =
+    cause.code === 'READ_TIMEOUT'
+      ? `Cannot complete the mutation. ${cause.message}`
+      : textOf(replaceMarked(cause.phrase, 'step', () => 'complete the mutation, which needs'));
+  if (message === cause.message) return error;
+  return withExtensions(message, error, { ...error.extensions });
 }
 
 /** A plugin may use another copy of graphql-js. */
@@ -143,14 +164,7 @@ export function extensionsOf(storeError: StoreError): Record<string, unknown> {
   const { code, outcome, retryable, details } = storeError;
   // `givesDocumentSize` is for the access rules, not for clients.
   const { givesDocumentSize, ...extensions } = details;
-  const explanation = withoutStep(storeError.phrase);
-  return {
-    ...extensions,
-    ...(explanation && { explanation: truncateMessage(explanation) }),
-    code,
-    outcome,
-    retryable,
-  };
+  return { ...extensions, code, outcome, retryable };
 }
 
 /** Advice for common mistakes, by the end of the message that graphql-js reports for them. */
