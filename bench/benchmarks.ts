@@ -39,6 +39,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     options:
       '[--only get,list,transaction] [--factor 3] [--seconds 12] [--connections 4000] [--profile DIRECTORY]',
   },
+  pages: {
+    summary: "The requests and subscriptions of Conduit's pages in Chromium",
+    options: '[MILLISECONDS OF SILENCE ON EACH PAGE (3000)]',
+  },
   queries: {
     summary: 'The CPU time of own lists, counts, searches and filters, as a model grows',
     options:

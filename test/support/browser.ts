@@ -1,16 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { test } from '@jest/globals';
 import type { run } from 'axe-core';
-import { chromium, type Browser, type Locator, type Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { chromiumPath, launchBrowser } from './chromium.ts';
 import type { Edge } from './edge.ts';
 
-const named = process.env['CHROMIUM'];
-// The headless shell comes first: a full browser also draws its own toolbars and menus for every page.
-const programs = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
-const places = named ? [named] : programs.map((program) => `/usr/bin/${program}`);
-
-export const chromiumPath = places.find((place) => existsSync(place));
+export { launchBrowser };
 
 /** Whether browser tests can run. Use it to choose `describe.skip`, never to return early from a test. */
 export function hasBrowser(): boolean {
@@ -23,22 +19,6 @@ export function hasBrowser(): boolean {
 
 /** `test` for a test that needs Chromium. Without Chromium, Jest reports the test as skipped. */
 export const browserTest = hasBrowser() ? test : test.skip;
-
-const args = [
-  '--no-sandbox',
-  '--disable-gpu',
-  '--disable-software-rasterizer',
-  // A test's page closes before optimized code or parallel collections would repay their cost.
-  '--js-flags=--no-maglev --no-turbofan --single-threaded-gc --min-semi-space-size=16',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-  '--no-first-run',
-];
-
-export function launchBrowser(): Promise<Browser> {
-  return chromium.launch({ ...(chromiumPath && { executablePath: chromiumPath }), args });
-}
 
 /**
  * Opens a page that can reach only the gateway; `blocked` lists other requests. The viewport is tall, because editors
