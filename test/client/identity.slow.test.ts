@@ -279,3 +279,27 @@ test('an increment that was never sent waits for as long as the credential funct
   isBroken = false;
   expect([await finish(saved), await valueOf('likes', 'ann')]).toEqual([true, 2]);
 });
+
+test.each([
+  ['at once', (client) => [signOut(client), (world.token = tokenOf('bob'))], 'of bob'],
+  ['just before', (client) => [(world.token = tokenOf('bob')), signOut(client)], 'of bob'],
+  [
+    'later',
+    (client) => [signOut(client), setTimeout(() => (world.token = tokenOf('bob')), 900)],
+    'of bob',
+  ],
+  ['through signIn', (client) => [signOut(client).then(() => signIn(client))], 'of ann'],
+])('signOut resets the store once if the next user arrives %s', async (_, change, expected) => {
+  for (const credential of [() => world.token, async () => world.token]) {
+    world.token = tokenOf('ann');
+    const client = world.connect({ credential });
+    const page = await world.open(client, () => [useQuery(query), useEntry(ks, 'k')]);
+    let resets = 0;
+    client.onResetStore(async () => resets++);
+    await finish(Promise.all(change(client)));
+    await pass(3_000);
+    const [{ data, error }, { value }] = page.now;
+    expect([resets, error]).toEqual([1, undefined]);
+    expect([data.get.entry.current.value, value]).toEqual([expected, expected]);
+  }
+});

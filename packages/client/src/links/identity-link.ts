@@ -43,12 +43,17 @@ export class IdentityLink extends ApolloLink {
   attach(client: ApolloClient): void {
     if (this.#clients.has(client)) return;
     this.#clients.add(client);
-    this.identity.subscribe(({ type }) => {
+    let hasReset = false;
+    this.identity.subscribe((event) => {
+      const { type } = event;
       // The change may have been detected during a render, when React forbids updates.
       if (type === 'claimsChanged') queueMicrotask(() => refreshQueries(client, { evicts: true }));
       if (type !== 'switched') return;
       // Reset the cache first: `resetStore` is asynchronous, and the previous user's data must not stay readable.
       void client.cache.reset({ discardWatches: false });
+      // Nothing was sent since `signOut` reset the store. Another reset would cancel the next user's first queries.
+      if (hasReset && event.previous.name === undefined) return void this.#refetch(client);
+      hasReset = true;
       const resetting = new Promise<void>((resolve) => {
         const unsubscribe = client.onResetStore(async () => {
           unsubscribe();
@@ -61,6 +66,12 @@ export class IdentityLink extends ApolloLink {
       });
       this.resetting = resetting;
     });
+  }
+
+  async #refetch(client: ApolloClient): Promise<void> {
+    await this.resetting;
+    // A failed query reports to its own observers.
+    await client.refetchObservableQueries().catch(() => undefined);
   }
 
   override request(
