@@ -1,4 +1,4 @@
-import { useOutbox } from 'quorate-client/react';
+import { useLiveStatus, useOutbox } from 'quorate-client/react';
 import { createContext, use, useState, type ReactNode } from 'react';
 
 const ReportContext = createContext<(error: Error) => void>(() => undefined);
@@ -32,10 +32,12 @@ export function Notices({ children }: { children: ReactNode }) {
 
 export function SyncStatus() {
   const { isOffline, waiting } = useOutbox();
+  const { state, error } = useLiveStatus();
   const changes = waiting === 1 ? '1 change waits' : `${waiting} changes wait`;
   return (
-    <p role="status" className="sync" data-waiting={waiting}>
+    <p role="status" className="sync" data-waiting={waiting} data-live={state}>
       {isOffline && <span>{waiting === 0 ? 'Offline' : `${changes} on this device`}</span>}
+      {!isOffline && error && <span title={error.message}>Updates paused</span>}
     </p>
   );
 }

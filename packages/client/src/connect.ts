@@ -13,6 +13,7 @@ import { ModelLink, type ModelOptions } from './models/model-link.ts';
 
 export { signIn, signOut, type SignOutOptions } from './links/identity-link.ts';
 export { indexedDbOutbox, type IndexedDbOutboxOptions } from './outbox/indexed-db-outbox.ts';
+export { watchLiveStatus, type LiveStatus } from './sync/live-status.ts';
 export type { ModelOptions } from './models/model-link.ts';
 export type { MutationContext } from './models/writes/model-writes.ts';
 

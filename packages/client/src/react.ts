@@ -4,6 +4,8 @@ export { useCompareAndSet, type CompareAndSetEntry } from './react/use-compare-a
 export { useCounter, type Counter, type CounterOptions } from './react/use-counter.ts';
 export { useEntry, type LiveEntry } from './react/use-entry.ts';
 export type { EntryOptions } from './react/use-store.ts';
+export { useLiveStatus } from './react/use-live-status.ts';
+export type { LiveStatus } from './sync/live-status.ts';
 export { useOutbox } from './react/use-outbox.ts';
 export { usePresence, type PresenceMember, type PresenceOptions } from './react/use-presence.ts';
 export { useRange, type RangeOptions } from './react/use-range.ts';

@@ -1,6 +1,6 @@
 import { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { hasCode } from '../errors.ts';
+import { asError, hasCode } from '../errors.ts';
 import { quorumCovering, type RereadLevel } from '../links/named-level.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import { compareKeys } from '../sync/key-order.ts';
@@ -153,10 +153,15 @@ export class KeySource implements Source<EntryNode> {
     const keys = this.#keys;
     const { variables, isIndex } = selection as KeySelection;
     const selected = variables as IndexSelection;
-    const results = isIndex
-      ? this.#transport.observe(withKeyPrefix(findSubscription, selected), selected)
-      : this.#transport.observe(feedSubscription, variables as { keyspace: string });
     return new Observable((observer) => {
+      const quorateOnRetry = (cause: unknown): void => {
+        const error = Array.isArray(cause) ? errorOf({ errors: cause }) : undefined;
+        observer.next({ type: 'stalled', error: error ?? asError(cause) });
+      };
+      const context = { quorateOnRetry };
+      const results = isIndex
+        ? this.#transport.observe(withKeyPrefix(findSubscription, selected), selected, context)
+        : this.#transport.observe(feedSubscription, variables as { keyspace: string }, context);
       let isLive = false;
       const fail = (error: unknown): void => {
         if (isLive && hasCode(error, 'KEYSPACE_NOT_FOUND')) {

@@ -3,6 +3,7 @@ import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { resetRevisions } from '../cache/type-policies.ts';
 import { Engine } from '../sync/engine.ts';
 import { sameJson } from '../sync/json.ts';
+import type { LiveStatus } from '../sync/live-status.ts';
 import type { RecordState } from '../sync/record-state.ts';
 import type { Demand } from '../sync/source.ts';
 import type { Origin, SyncData } from '../sync/sync-data.ts';
@@ -22,6 +23,7 @@ export interface KeyStoreDeps {
   readonly onListsChanged: (lists: ReadonlySet<KeyList>) => void;
   readonly onGap: (keyspace: string) => void;
   readonly onGatewayReached: () => void;
+  readonly onStatus: (status: LiveStatus) => void;
 }
 
 /** Runs the engine over the keys that one user's hooks have read or written, and mirrors them to Apollo's cache. */
@@ -54,6 +56,7 @@ export class KeyStore {
       },
       onEvicted: () => undefined,
       onGatewayReached: deps.onGatewayReached,
+      onStatus: deps.onStatus,
     });
     this.data = this.engine.data;
   }

@@ -3,6 +3,7 @@ import type { Identity, User } from '../identity/identity.ts';
 import type { IdentityLink } from '../links/identity-link.ts';
 import { Outbox } from '../outbox/outbox.ts';
 import type { Demand } from '../sync/source.ts';
+import { livenessOf } from '../sync/live-status.ts';
 import { Transport } from '../sync/transport.ts';
 import type { EntryKey, EntryNode } from './documents.ts';
 import type { FindArgs } from './find-options.ts';
@@ -62,6 +63,7 @@ export class UserStore implements QueryHost {
       onListsChanged: (lists) => this.#notify(lists),
       onGap: (keyspace) => rules.evict(keyspace),
       onGatewayReached: () => outbox.wake(),
+      onStatus: (status) => livenessOf(client).report(this, status),
     }));
     this.writes = new KeyWrites({ transport, keys, outbox, rules, identity, user, storage });
   }

@@ -17,6 +17,7 @@ import {
   type Reconnectable,
 } from './reconnect.ts';
 import { classifyFeedError } from './resume-policy.ts';
+import type { RetryContext } from './retry-link.ts';
 import { sendOnce } from './send-once.ts';
 
 export interface ResumeLinkOptions {
@@ -172,6 +173,9 @@ class ResumableSubscription implements Reconnectable {
     }
     // Resubscribing without a cursor would skip changes.
     if (this.#hasEmitted && !(this.#isResumable && this.#cursor !== undefined)) return undefined;
-    return this.#backoff.delayAfter(error);
+    const delayMs = this.#backoff.delayAfter(error);
+    const { quorateOnRetry } = this.#deps.operation.getContext() as RetryContext;
+    if (delayMs !== undefined) quorateOnRetry?.(error);
+    return delayMs;
   }
 }

@@ -5,6 +5,7 @@ import { apiOf, type Api } from '../endpoints.ts';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import { Engine } from '../sync/engine.ts';
+import { livenessOf } from '../sync/live-status.ts';
 import { applyFirstPage } from '../sync/pages.ts';
 import type { RecordState } from '../sync/record-state.ts';
 import type { Page } from '../sync/list-spec.ts';
@@ -83,6 +84,7 @@ export class UserModels implements PolicySource {
       },
       onEvicted: (evicted) => this.#writer.evict(evicted),
       onGatewayReached,
+      onStatus: (status) => livenessOf(client).report(this, status),
     });
     this.data = this.#engine.data;
     this.demand = new ModelDemand(this);

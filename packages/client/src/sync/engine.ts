@@ -1,6 +1,7 @@
 import { findUnused } from './eviction.ts';
 import { Feeds, type Feed } from './feeds.ts';
 import { ListState } from './list-state.ts';
+import { live, statusOf, type LiveStatus } from './live-status.ts';
 import { Rereads } from './rereads.ts';
 import type { Demand, Source, ValueType } from './source.ts';
 import { SyncData, type Changes } from './sync-data.ts';
@@ -14,6 +15,7 @@ export interface EngineDeps<Value> {
   readonly publish: () => Demand<Value> | undefined;
   readonly onEvicted: (evicted: Changes<Value>) => void;
   readonly onGatewayReached: () => void;
+  readonly onStatus: (status: LiveStatus) => void;
 }
 
 /** The number of unused records and lists that stay cached for remounts. */
@@ -84,6 +86,7 @@ export class Engine<Value> {
   /** Closes the subscriptions, and drops all data that has no pending edits. */
   clear(): void {
     this.#feeds.close();
+    this.#deps.onStatus(live);
     this.#watch(new Set());
     this.rereads.wake();
     clearTimeout(this.#alarm?.timer);
@@ -97,6 +100,7 @@ export class Engine<Value> {
     this.#watch(demand.lists);
     const feeds = this.#feeds.follow(demand);
     const starting = [...feeds.keys()].filter(({ phase }) => phase === 'starting');
+    this.#reportStatus([...feeds.keys()], demand);
     const gathering = new Set(starting.map(({ target }) => target.collection));
     for (const list of demand.lists) {
       list.isLive = demand.liveLists.has(list);
@@ -120,6 +124,14 @@ export class Engine<Value> {
     data.evict(unused);
     this.#deps.onEvicted(unused);
     this.#sweepAtSize = Math.round(1.5 * (data.recordCount + data.lists.size)) + maxUnused;
+  }
+
+  #reportStatus(feeds: readonly Feed<Value>[], { liveLists }: Demand<Value>): void {
+    const error =
+      [...feeds, ...liveLists].find((one) => one.error)?.error ??
+      feeds.find(({ stall }) => stall)?.stall;
+    const isConnecting = feeds.some(({ phase }) => phase !== 'live');
+    this.#deps.onStatus(statusOf(error, isConnecting));
   }
 
   #attach(list: ListState<Value>, feed: Feed<Value>): void {

@@ -144,6 +144,8 @@ export class Feed<Value> {
   reportedAtMs = -Infinity;
   /** Why the last attempt failed, until the feed is live again. */
   error: Error | undefined;
+  /** Why the open subscription delivers nothing for now. */
+  stall: Error | undefined;
   readonly #deps: FeedDeps<Value>;
   #failures = 0;
   #stop = (): void => undefined;
@@ -171,7 +173,10 @@ export class Feed<Value> {
     };
     const subscription = this.#deps.source.subscribe(this.target).subscribe({
       next: (event) => {
-        if (!attempt.isOver) this.#onEvent(event);
+        if (attempt.isOver) return;
+        if (event.type === 'stalled') return this.#setStall(event.error);
+        if (event.type === 'bookmark' || this.phase !== 'live') this.#setStall(undefined);
+        this.#onEvent(event);
       },
       error: fail,
       complete: fail,
@@ -189,6 +194,11 @@ export class Feed<Value> {
     const delayMs = feedRetryAfterMs(error) + withJitter(backoffMs(this.#failures++, backoff));
     this.#stop = scheduleRetry(delayMs, () => this.start());
     this.#deps.onChange();
+  }
+
+  #setStall(error: Error | undefined): void {
+    if (this.stall !== error) this.#deps.onChange();
+    this.stall = error;
   }
 
   #onEvent(event: FeedEvent): void {

@@ -13,6 +13,8 @@ export interface Target<Value> {
 
 export type FeedEvent =
   | { readonly type: 'bookmark' | 'gap' }
+  /** Changes are delayed until the next bookmark. None is lost, so nothing has to be read. */
+  | { readonly type: 'stalled'; readonly error: Error }
   | { readonly type: 'changed'; readonly id: string }
   /** The record was deleted, and the source has passed that on. */
   | { readonly type: 'deleted' }

@@ -1,0 +1,55 @@
+import { gql } from '@apollo/client';
+import { useQuery } from '@apollo/client/react';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { watchLiveStatus } from '../../packages/client/src/connect.ts';
+import { useLiveStatus, useRange } from '../../packages/client/src/react.ts';
+import { createTypedWorld } from './typed-world.ts';
+import { pass } from './world.ts';
+
+let world, client, states, status;
+beforeEach(async () => {
+  world = await createTypedWorld();
+  await world.create('merge');
+  client = world.connect();
+  const seen = (states = []);
+  watchLiveStatus(client, ({ state }) => seen.at(-1) !== state && seen.push(state));
+  status = world.show(client, useLiveStatus);
+});
+afterEach(() => world.close());
+
+describe.each([
+  ['a list', () => useQuery(gql('{ tasks { totalCount nodes { project { name } } } }'))],
+  ['a record', () => useQuery(gql('{ task(id: "a") { title } }'))],
+  ['a range of keys', () => useRange('merge')],
+])('the status of %s', (_, hook) => {
+  test('is interrupted for the whole of an outage', async () => {
+    await world.open(client, hook);
+    await pass(3_000);
+    expect(states).toEqual(['live', 'connecting', 'live']);
+    world.network.cut();
+    await pass(100);
+    expect(status.now).toEqual({ state: 'interrupted', error: expect.any(Error) });
+    await pass(60_000);
+    expect(states.slice(3)).toEqual(['interrupted']);
+    world.network.isDown = false;
+    await pass(30_000);
+    expect(status.now).toEqual({ state: 'live' });
+  });
+
+  test("has a gateway's reason for refusing it, until it unmounts", async () => {
+    const { prototype } = world.network.WebSocket;
+    const { send } = prototype;
+    prototype.send = function (text) {
+      const { type, id } = JSON.parse(text);
+      if (type !== 'subscribe') return send.call(this, text);
+      const payload = [{ message: 'Too many.', extensions: { code: 'LIMIT_EXCEEDED' } }];
+      setTimeout(() => this.onmessage?.({ data: JSON.stringify({ id, type: 'error', payload }) }));
+    };
+    const page = await world.open(client, hook);
+    await pass(30_000);
+    expect([states.slice(2), status.now.error.message]).toEqual([['interrupted'], 'Too many.']);
+    page.close();
+    await pass();
+    expect(status.now.state).toBe('live');
+  });
+});
