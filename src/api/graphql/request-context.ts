@@ -73,7 +73,17 @@ export interface Arrival {
   readonly isClosed: () => boolean;
 }
 
+/** The part of a list that a subscriber's own reads can return: its first `size` records, or its last. */
+export interface LiveWindow {
+  readonly size: number;
+  readonly isBackward?: boolean | undefined;
+  /** The list's `orderBy` argument. Default: the order of the field's index, or of the IDs. */
+  readonly orderBy?: unknown;
+}
+
 export interface RequestContext extends Services {
+  /** If set, a subscription to a typed list reports departures only from this window. */
+  readonly liveWindow?: LiveWindow | undefined;
   readonly principal: Principal;
   readonly account: Account;
   readonly transport: 'http' | 'websocket';
