@@ -96,7 +96,8 @@ function rootPolicy(current: () => PolicySource | undefined): FieldPolicy {
   return {
     keyArgs(args, { fieldName }) {
       const isShared = rootOf(fieldName) && !args?.['consistency'];
-      return isShared ? false : canonicalStringify(args ?? {});
+      // This is Apollo's default key, on which a query that was read before this policy existed still depends.
+      return isShared ? false : `${fieldName}(${canonicalStringify(args ?? {})})`;
     },
     merge: (_existing, incoming: unknown, { fieldName }) => (rootOf(fieldName) ? true : incoming),
     read(existing: unknown, options) {
