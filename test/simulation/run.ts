@@ -66,6 +66,7 @@ export async function runScenario(scenario: Scenario, options: RunOptions): Prom
     if (isStuck) violations.unshift(...hangs(world.history.operations));
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
+    world.cleanup.dispose();
   }
   return {
     violations: [...world.problems, ...violations],

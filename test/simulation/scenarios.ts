@@ -24,6 +24,7 @@ import {
   resolveLeader,
 } from './workloads/leader.ts';
 import { linearizable } from './workloads/linearizable.ts';
+import { livePages, livePagesMoving } from './workloads/live-pages/scenario.ts';
 import { loneWriter } from './workloads/lone-writer.ts';
 import { merging } from './workloads/merging.ts';
 import { mixed } from './workloads/mixed.ts';
@@ -144,4 +145,6 @@ export const scenarios: readonly Scenario[] = [
   application,
   applicationGrowing,
   applicationGrowingInRegions,
+  livePages,
+  livePagesMoving,
 ];

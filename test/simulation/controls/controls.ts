@@ -44,6 +44,7 @@ import {
 import { clockControls } from './clocks.ts';
 import { cuttingControls } from './cuts.ts';
 import { documentControls } from './documents.ts';
+import { livePageControls } from './live-pages.ts';
 import { loneWriterControls } from './lone-writer.ts';
 import { movingControls } from './moves.ts';
 import {
@@ -514,6 +515,7 @@ export const controls: readonly Control[] = [
   ...pushControls,
   ...userWriteControls,
   ...applicationControls,
+  ...livePageControls,
 ];
 
 function ruleAOff(): Defects {

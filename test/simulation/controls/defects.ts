@@ -35,6 +35,8 @@ export interface Defects {
   readonly log?: (source: ChangeSource) => ChangeSource;
   /** Wraps the feed. */
   readonly feed?: (feed: Feed, world: World) => Feed;
+  /** Wraps the feed above the access rules, which the GraphQL engine uses. */
+  readonly userFeed?: (feed: Feed) => Feed;
   /** Overrides what a gateway's feed knows about placement. */
   readonly feedTopology?: (real: Required<Pick<FeedDeps, 'placementOf'>>) => Partial<FeedDeps>;
   /** Overrides store options, for example to disable a consensus rule. */

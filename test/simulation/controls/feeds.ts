@@ -80,7 +80,7 @@ export const onOldReplicas: Defects['feedTopology'] = ({ placementOf }) => {
   };
 };
 
-function iteratorOf(
+export function iteratorOf(
   next: () => Promise<IteratorResult<ChangeEvent>>,
   events: AsyncIterableIterator<ChangeEvent>,
 ): AsyncIterableIterator<ChangeEvent> {

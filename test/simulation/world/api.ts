@@ -15,6 +15,7 @@ import type { Principal } from '../../../src/security/tenancy/principal.ts';
 import { defaultLimits } from '../../support/edge.ts';
 import { MemoryLog } from '../../support/memory-records.ts';
 import { throughShorthands } from '../../support/through-shorthands.ts';
+import { Transports } from './browser/transports.ts';
 import { changeSource } from './change-log.ts';
 import type { Gateway } from './gateway.ts';
 import { Link } from './link.ts';
@@ -28,6 +29,7 @@ export interface GraphQLRequest {
 
 /** A gateway's GraphQL engine, with the background work of typed models. Responses are what a client would parse. */
 export class Api {
+  readonly transports: Transports;
   readonly #services: Services;
   readonly #engine: Engine;
 
@@ -40,6 +42,7 @@ export class Api {
       assembleAccess({ assembled, store: withSignedWriteIds(throughShorthands(inner), signer) });
     const access = accessTo(store);
     const guarded = world.options.defects.access?.((inner) => accessTo(inner).store, store);
+    const feed = access.protectFeed(gateway.feed);
     const schemas = assembleSchemas(assembled);
     schemas.startFinishing();
     const sources = world.servers.map((server) =>
@@ -50,7 +53,7 @@ export class Api {
       ...{ ...deps, schemas, jobs, tracing: noTracing },
       ...{
         store: guarded ? throughShorthands(guarded) : access.store,
-        changes: access.protectFeed(gateway.feed),
+        changes: world.options.defects.userFeed?.(feed) ?? feed,
         rules: access.rules,
       },
       admission: new Admission({ clock: deps.clock, timeouts, quotaOf: () => ({}) }),
@@ -62,6 +65,7 @@ export class Api {
       policy: { trusted: 'off' },
       compiled: true,
     });
+    this.transports = new Transports(this.#engine, this.#services);
   }
 
   async execute(request: GraphQLRequest): Promise<object> {

@@ -98,6 +98,8 @@ export class World {
   readonly rounds: Rounds;
   /** Violations that apply to every workload, such as an unexpected error. */
   readonly problems: string[] = [];
+  /** Disposed when the run ends, even if it hangs. */
+  readonly cleanup = new DisposableStack();
   /** Called whenever a replica stores a cell through a swap. A scenario may replace it. */
   onStored: (ref: CellRef, cell: Cell) => void = () => undefined;
   /** The number of keys and pages that gateways have served from their caches. */

@@ -16,16 +16,16 @@ export class SimulatedDriver implements Driver {
   constructor(world: World) {
     this.gateways = world.gateways.length;
     this.#world = world;
-    for (const gateway of world.gateways) this.#apiOf(gateway);
+    for (const gateway of world.gateways) this.apiOf(gateway);
     // As in a real gateway, the mover must know the API's system keyspaces before any request.
-    world.onGatewayStarted = (gateway) => void this.#apiOf(gateway);
+    world.onGatewayStarted = (gateway) => void this.apiOf(gateway);
   }
 
   async send(request: Request): Promise<Response> {
     const gateway = this.#world.gateways[request.gateway]!;
     const note = this.#begin(request, gateway);
     const response = await gateway
-      .ask(() => this.#apiOf(gateway).execute(signedIn(request)))
+      .ask(() => this.apiOf(gateway).execute(signedIn(request)))
       .catch((error: unknown) => {
         if (error instanceof GatewayKilled) return connectionLost;
         throw error;
@@ -37,7 +37,7 @@ export class SimulatedDriver implements Driver {
   subscribe(request: Request, onEvent: (event: Response) => void): () => void {
     const gateway = this.#world.gateways[request.gateway]!;
     const note = this.#begin(request, gateway);
-    return this.#apiOf(gateway).subscribe(signedIn(request), (event) => {
+    return this.apiOf(gateway).subscribe(signedIn(request), (event) => {
       note(event);
       onEvent(event);
     });
@@ -72,7 +72,7 @@ export class SimulatedDriver implements Driver {
     return (response) => world.note(`${label} gets ${JSON.stringify(response)}`);
   }
 
-  #apiOf(gateway: Gateway): Api {
+  apiOf(gateway: Gateway): Api {
     if (!this.#apis.has(gateway)) this.#apis.set(gateway, new Api(this.#world, gateway));
     return this.#apis.get(gateway)!;
   }

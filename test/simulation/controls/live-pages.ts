@@ -1,0 +1,50 @@
+import type { ChangeEvent } from '../../../src/data/feed/feed.ts';
+import type { Control } from './controls.ts';
+import type { Defects } from './defects.ts';
+import { iteratorOf } from './feeds.ts';
+
+const scenario = 'live-pages';
+const stalePage = /^page .* but a fresh query returns/;
+
+function dropping(isDropped: (event: ChangeEvent) => boolean): Defects {
+  return {
+    userFeed: (feed) => ({
+      ...feed,
+      async subscribe(caller, args) {
+        const events = await feed.subscribe(caller, args);
+        return iteratorOf(async () => {
+          for (;;) {
+            const next = await events.next();
+            if (next.done || !isDropped(next.value)) return next;
+          }
+        }, events);
+      },
+    }),
+  };
+}
+
+export const livePageControls: readonly Control[] = [
+  {
+    name: "a user's feed drops departures",
+    scenario,
+    violation: stalePage,
+    defects: () => dropping(({ __typename }) => __typename === 'EntryLeft'),
+  },
+  {
+    name: "a user's feed drops gaps",
+    scenario,
+    violation: stalePage,
+    defects: () => dropping(({ __typename }) => __typename === 'FeedGap'),
+  },
+  {
+    name: "a user's feed ignores the rules",
+    scenario,
+    violation: /receives the hidden title/,
+    defects: () => ({
+      userFeed: (feed) => ({
+        ...feed,
+        subscribe: ({ tenant }, args) => feed.subscribe({ tenant, role: 'ADMIN' }, args),
+      }),
+    }),
+  },
+];

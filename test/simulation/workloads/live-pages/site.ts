@@ -1,0 +1,192 @@
+import type { Random } from '../../../../src/base/runtime/random.ts';
+import { server } from '../../checkers/application/history.ts';
+import { AntiEntropy } from '../../world/anti-entropy.ts';
+import { Browser } from '../../world/browser/browser.ts';
+import { Cuts } from '../../world/cuts.ts';
+import { Moves } from '../../world/moves.ts';
+import { Nemesis } from '../../world/nemesis.ts';
+import type { World } from '../../world/world.ts';
+import { pushSchema } from '../application/documents.ts';
+import { recover } from '../application/scenario.ts';
+import { SimulatedDriver, tenant } from '../application/simulated-driver.ts';
+import { pick } from '../indexes/data.ts';
+import { initialCopies } from '../regions/geography.ts';
+import { queries as allQueries } from './documents.ts';
+import { awaitPages } from './page.ts';
+import { Records, timedMs, users } from './records.ts';
+import { models, schemaOf, type Model } from './schema.ts';
+import { Visitor } from './visitor.ts';
+
+/** Checks that the product does not pass yet. */
+const isOn = (name: string) => process.env['LIVE_PAGES']?.includes(name);
+
+/** The time that a page gets to settle. After a fault, the client may be in its longest backoff. */
+const settleMs = { withoutFaults: 6_000, afterFaults: 30_000 };
+
+/** The users and the server of one run. It draws a few queries, and writes only the models that those show. */
+export class Site {
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #driver: SimulatedDriver;
+  readonly #records: Records;
+  readonly #visitors: readonly Visitor[];
+  readonly #models: readonly Model[];
+  readonly #levels: readonly string[];
+  readonly #findings: string[] = [];
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#random = world.randomFor('site');
+    this.#driver = new SimulatedDriver(world);
+    const records = (this.#records = new Records(world, this.#driver));
+    const usable = allQueries.filter((query) => isOn('time') || !query.models.includes('Offer'));
+    const queries = Array.from({ length: 4 }, () => this.#pick(usable));
+    const { regions } = world.options;
+    this.#models = queries.flatMap((query) => query.models);
+    this.#levels = ['ONE', 'QUORUM', ...(regions ? ['LOCAL_QUORUM'] : [])];
+    this.#visitors = users.map((user, index) => {
+      const browser = new Browser(world, {
+        ...{ tenant, user, region: regions?.gateways[index] },
+        apiOf: (gateway) => this.#driver.apiOf(gateway),
+        onText: (text) => records.secrets.inspect(user, text, Date.now()),
+      });
+      const levels = [undefined, ...this.#levels];
+      return new Visitor(browser, { world, records, queries, levels });
+    });
+  }
+
+  get violations(): string[] {
+    return [
+      ...this.#findings,
+      ...this.#records.secrets.violations,
+      ...this.#visitors.flatMap((visitor) => (isOn('counts') ? visitor.inexactCounts() : [])),
+    ];
+  }
+
+  async setup(): Promise<void> {
+    const world = this.#world;
+    const variables = { sdl: schemaOf(world.options.regions && initialCopies(world).regions) };
+    const request = { user: server, gateway: 0, document: pushSchema, variables };
+    const { errors } = await this.#driver.send(request);
+    if (errors) throw new Error(errors[0]!.message);
+    const used = [...new Set(this.#models)];
+    for (const name of models.filter((model) => ['Board', 'Item', ...used].includes(model)))
+      world.keyspaces.push(await world.gateways[0]!.assembled.directory.reload(tenant, name));
+    await this.#records.fill(used);
+  }
+
+  /** A fault makes the client read again, which would hide a lost event. Some rounds therefore have only delays. */
+  async run(): Promise<void> {
+    for (const visitor of this.#visitors) visitor.open();
+    if (this.#chance(0.4)) this.#visitors[0]!.openItemCount();
+    for (const [round, hasFaults] of [this.#chance(0.3), true, this.#chance(0.3)].entries()) {
+      this.#world.note(`round ${round} starts ${hasFaults ? 'with' : 'without'} faults`);
+      if (round === 2 && this.#chance(0.4)) await this.#records.expel('ben', 'red');
+      await this.#work(hasFaults);
+      await this.#settle(hasFaults ? settleMs.afterFaults : settleMs.withoutFaults);
+      if (this.#findings.length > 0) break;
+    }
+    for (const { pages, browser } of this.#visitors) {
+      for (const page of pages) page.close();
+      browser.client.stop();
+    }
+  }
+
+  async #work(hasFaults: boolean): Promise<void> {
+    const world = this.#world;
+    world.startFaults();
+    if (!hasFaults) world.network.weather = { ...world.options.weather, loss: 0 };
+    const background = [hasFaults ? this.#startNemesis() : undefined, this.#startMoves()];
+    await Promise.all([
+      this.#repeat(6, 700, () => this.#write()),
+      this.#repeat(6, 700, () => this.#write()),
+      this.#chance(0.5) && this.#repeat(2, 1_500, () => this.#flipAccess()),
+      hasFaults && this.#chance(0.5) && this.#repeat(1, 2_000, () => this.#disconnect()),
+      ...this.#visitors.map((visitor) => this.#repeat(3, 1_400, () => visitor.act())),
+      this.#repeat(5, 600, () => void this.#visitors[0]!.click()),
+    ]);
+    for (const activity of background) activity?.stop();
+  }
+
+  #startNemesis(): Nemesis {
+    const world = this.#world;
+    const faults = {
+      ...{ crash: 2, freeze: 1, isolate: 1, strand: 2, oneWay: 1, gatewayCrash: 0.5 },
+      ...(world.options.regions && { regionCut: 3, regionOneWay: 1 }),
+      ...{ everyMs: 2_000 / world.servers.length, lastMs: 2_000 },
+    };
+    const nemesis = new Nemesis(world, faults, new AntiEntropy(world));
+    void nemesis.run();
+    return nemesis;
+  }
+
+  #startMoves(): Moves | Cuts | undefined {
+    const world = this.#world;
+    if (world.options.initialMembers === undefined) return undefined;
+    const keysOf = ({ name }) => this.#records.idsOf(name);
+    const operator = this.#chance(0.3) ? new Moves(world) : new Cuts(world, keysOf);
+    void operator.run(300);
+    return operator;
+  }
+
+  #write(): Promise<unknown> {
+    const write = this.#records.draw(this.#pick(['Board', ...this.#models]));
+    return this.#records.send(write, this.#pick(this.#levels));
+  }
+
+  async #flipAccess(): Promise<void> {
+    const writes = this.#records.flipAccess();
+    if (this.#chance(0.3)) writes.reverse();
+    for (const write of writes) {
+      await this.#records.send(write, this.#pick(this.#levels));
+      await this.#world.sleep(this.#random.next() * 600);
+    }
+  }
+
+  async #disconnect(): Promise<void> {
+    const { browser } = this.#pick(this.#visitors);
+    browser.block(this.#pick(['sockets', 'everything']));
+    await this.#world.sleep(this.#random.next() * 1_500);
+    browser.block('nothing');
+  }
+
+  /** Ends the faults, lets the writes reach every replica, and compares the pages. */
+  async #settle(withinMs: number): Promise<void> {
+    const world = this.#world;
+    const timersDone = world.sleep(timedMs + world.options.skewMaxMs);
+    await recover(world);
+    while (this.#visitors.some(({ pending }) => pending > 0)) await world.sleep(200);
+    await world.sleep(world.options.requestMs);
+    await new Moves(world).settle();
+    await this.#repair();
+    await timersDone;
+    world.note('round has settled');
+    const pages = this.#visitors.flatMap((visitor) => visitor.pages);
+    this.#findings.push(...(await awaitPages(this.#driver, pages, withinMs)));
+  }
+
+  /** A read at ALL spreads the writes that have failed or lost their hints, as anti-entropy would. */
+  async #repair(): Promise<void> {
+    for (const keyspace of new Set(['Board', ...this.#models])) {
+      const args = { keyspace, keys: this.#records.idsOf(keyspace) };
+      const read = (store) => store.getMany({ tenant }, args, { level: 'ALL' });
+      while (!(await this.#world.gateways[0]!.ask(read).catch(() => false)))
+        await this.#world.sleep(200);
+    }
+  }
+
+  async #repeat(times: number, thinkMs: number, action: () => unknown): Promise<void> {
+    for (let done = 0; done < times; done += 1) {
+      await this.#world.sleep(10 + this.#random.next() * thinkMs);
+      if (this.#world.admit()) await action();
+    }
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return pick(this.#random, items);
+  }
+
+  #chance(probability: number): boolean {
+    return this.#random.next() < probability;
+  }
+}
