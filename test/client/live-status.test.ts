@@ -36,6 +36,16 @@ describe.each([
     expect(status.now).toEqual({ state: 'live' });
   });
 
+  test('is interrupted if the first visit has no gateway', async () => {
+    world.network.cut();
+    await world.open(client, hook);
+    await pass(10_000);
+    expect(status.now.state).toBe('interrupted');
+    world.network.isDown = false;
+    await pass(30_000);
+    expect(status.now.state).toBe('live');
+  });
+
   test("has a gateway's reason for refusing it, until it unmounts", async () => {
     const { prototype } = world.network.WebSocket;
     const { send } = prototype;

@@ -18,6 +18,7 @@ import { addModelPolicies } from './cache/model-policies.ts';
 import { enforceRequiredRelations } from './cache/required-relations.ts';
 import { carrySnapshots } from './cache/snapshot.ts';
 import { Watches } from './cache/watches.ts';
+import { WrittenResults } from './cache/written-results.ts';
 import { selectedFields } from './documents/selections.ts';
 import type { Response } from './data/response-reader.ts';
 import { deferred } from './exchange.ts';
@@ -68,6 +69,7 @@ export class ModelLink extends ApolloLink {
   readonly #writes = new WeakMap<User, ModelWrites>();
   #shared!: UserModelsDeps;
   #recovery!: Recovery;
+  #written!: WrittenResults;
   /** Pending while a mutation waits to learn its user. Later mutations wait behind it. */
   #admitting: Promise<unknown> | undefined;
   #claimTimer: ReturnType<typeof setInterval> | undefined;
@@ -91,13 +93,20 @@ export class ModelLink extends ApolloLink {
       isLiveByDefault: options.live ?? true,
       maxSubscriptions: options.maxSubscriptions ?? 50,
       watches: new Watches(cache, {
-        onChange: () => this.#current().schedule(),
-        onReset: () => this.#models.get(identity.user)?.clear(),
+        onChange: () => {
+          this.#current().schedule();
+          this.#written.makeLive();
+        },
+        onReset: () => {
+          this.#models.get(identity.user)?.clear();
+          this.#written.clear();
+        },
       }),
       onCatalog: (catalog, user) => this.#onCatalog(catalog, user),
       onGatewayReached: () => storeOf(client).current().outbox.wake(),
     };
     this.#recovery = new Recovery(this.#shared, () => this.#current());
+    this.#written = new WrittenResults(this.#shared, () => this.#current(), this.#recovery);
     enforceRequiredRelations(cache, () => this.#current().catalog);
     carrySnapshots(cache, {
       models: () => this.#current(),
@@ -131,7 +140,7 @@ export class ModelLink extends ApolloLink {
       const isQuery = operationTypeOf(operation) === 'query';
       if (!isTyped(models, operation))
         return isQuery && mayBeTyped(models, fields)
-          ? this.#withCatchUp(sendOperation(call))
+          ? this.#withCatchUp(operation, sendOperation(call))
           : sendOperation(call);
       const data = isQuery && models.readDrafts(operation);
       if (data) return just({ data });
@@ -139,7 +148,7 @@ export class ModelLink extends ApolloLink {
       const feed = models.catalog.root('subscription', root?.name ?? '');
       if (feed) operation.setContext({ quorateModel: feed.model });
       const results = sendOperation(call);
-      return feed ? results : this.#withCatchUp(results);
+      return feed ? results : this.#withCatchUp(operation, results);
     });
   }
 
@@ -247,14 +256,21 @@ export class ModelLink extends ApolloLink {
     });
   }
 
-  #withCatchUp(results: Observable<Result>): Observable<Result> {
+  #withCatchUp(operation: ApolloLink.Operation, results: Observable<Result>): Observable<Result> {
     return new Observable((observer) => {
       const afterwards = (): void => {
         this.#shared.watches.catchUp();
         this.#recovery.check();
       };
       observer.add(() => void setTimeout(afterwards));
-      return results.subscribe(observer);
+      return results.subscribe({
+        next: (result) => {
+          this.#written.forget(operation);
+          observer.next(result);
+        },
+        error: (error: unknown) => observer.error(error),
+        complete: () => observer.complete(),
+      });
     });
   }
 

@@ -1,6 +1,8 @@
 import { backoffMs, withJitter } from '../../backoff.ts';
+import { asError } from '../../errors.ts';
 import { isTransientWriteError } from '../../links/retry-policy.ts';
 import { scheduleRetry } from '../../network.ts';
+import { live, livenessOf, statusOf } from '../../sync/live-status.ts';
 import type { Watch } from '../cache/watches.ts';
 import type { Selected } from '../documents/selections.ts';
 import type { UserModels, UserModelsDeps } from '../user-models.ts';
@@ -25,6 +27,8 @@ export class Recovery {
   readonly #models: () => UserModels;
   #cancel: (() => void) | undefined;
   #failures = 0;
+  /** Why the last attempt to reach a gateway failed. */
+  #error: Error | undefined;
   #hasForeignData = false;
   #isStopped = false;
 
@@ -35,8 +39,16 @@ export class Recovery {
 
   /** Schedules a retry if an outage has failed a live query. */
   check(): void {
-    if (this.#cancel || this.#isStopped) return;
-    if (this.#stalled().length === 0 && !this.#hasForeignData) return void (this.#failures = 0);
+    if (this.#isStopped) return;
+    const [stalled] = this.#stalled();
+    const error = stalled && (stalled.query?.getCurrentResult().error ?? this.#error);
+    livenessOf(this.#deps.client).report(this, statusOf(error && asError(error), Boolean(stalled)));
+    if (this.#cancel) return;
+    if (!stalled && !this.#hasForeignData) {
+      this.#failures = 0;
+      this.#error = undefined;
+      return;
+    }
     const delayMs = withJitter(backoffMs(this.#failures++, backoff));
     this.#cancel = scheduleRetry(delayMs, () => void this.#retry());
   }
@@ -50,6 +62,7 @@ export class Recovery {
   stop(): void {
     this.#isStopped = true;
     this.#cancel?.();
+    livenessOf(this.#deps.client).report(this, live);
   }
 
   async #retry(): Promise<void> {
@@ -60,6 +73,7 @@ export class Recovery {
       this.#hasForeignData = false;
       await Promise.allSettled(queries.map(async (query) => query.refetch()));
     } catch (error) {
+      this.#error = asError(error);
       this.#hasForeignData &&= isTransientWriteError(error);
     }
     this.#cancel = undefined;

@@ -1,0 +1,122 @@
+import { InMemoryCache, type ApolloClient, type Cache } from '@apollo/client';
+import { sameJson } from '../../sync/json.ts';
+import { selectedFields, type Selected } from '../documents/selections.ts';
+import { mayBeTyped, type Recovery } from '../live/recovery.ts';
+import { membersOf } from '../schema/catalog.ts';
+import type { UserModels, UserModelsDeps } from '../user-models.ts';
+
+const warnings = {
+  writeQuery:
+    'writeQuery and updateQuery have no effect on typed fields that are already loaded. Send a mutation instead: every query shows it immediately.',
+  optimisticResponse:
+    'optimisticResponse has no effect on typed mutations. Remove it: they are optimistic unless their context has "outbox: false".',
+};
+
+type Read = Pick<Cache.ReadOptions, 'query' | 'variables' | 'id' | 'rootId'>;
+
+/**
+ * Shows the typed results that the application writes, as streaming server rendering does, until the engine has read
+ * them. They have neither whole records nor revisions, so they stay in a plain cache behind the client's own.
+ */
+export class WrittenResults {
+  readonly #written = new InMemoryCache();
+  readonly #deps: UserModelsDeps;
+  readonly #recovery: Recovery;
+  readonly #models: () => UserModels;
+  readonly #warned = new Set<string>();
+  #isUsed = false;
+
+  constructor(deps: UserModelsDeps, models: () => UserModels, recovery: Recovery) {
+    const { client, cache, identity } = (this.#deps = deps);
+    this.#recovery = recovery;
+    this.#models = models;
+    identity.subscribe(({ type }) => type === 'claimsChanged' && this.clear());
+    const [read, diff] = [cache.read.bind(cache), cache.diff.bind(cache)];
+    const writeQuery = cache.writeQuery.bind(cache);
+    const mutate = client.mutate.bind(client) as (options: unknown) => Promise<never>;
+    cache.read = (options: Cache.ReadOptions) =>
+      (read(options) ?? this.#find(options)?.result ?? null) as never;
+    cache.diff = ((options: Cache.DiffOptions) => {
+      const found = diff(options);
+      if (!found.complete) return this.#find(options) ?? found;
+      if (models().source.current && isRoot(options)) this.forget(options);
+      return found;
+    }) as typeof diff;
+    cache.writeQuery = (options) => {
+      // Apollo stores responses with this method too, and then passes their extensions.
+      if ('extensions' in options || !isRoot(options) || !mayBeTyped(models(), fieldsOf(options)))
+        return writeQuery(options);
+      const loaded = models().source.current && read({ ...options, optimistic: false });
+      if (!loaded) {
+        this.#isUsed = true;
+        this.#written.writeQuery(options);
+        this.makeLive();
+      } else if (!sameJson(loaded, options.data)) this.#warn(warnings.writeQuery);
+      return writeQuery(options);
+    };
+    client.mutate = (options: ApolloClient.MutateOptions) => {
+      const { mutation: query, variables = {}, optimisticResponse } = options;
+      const fields = optimisticResponse ? fieldsOf({ query, variables }) : [];
+      if (fields.some(({ name }) => models().catalog.root('mutation', name)))
+        this.#warn(warnings.optimisticResponse);
+      return mutate(options);
+    };
+  }
+
+  /** Has the live queries read that show a written result, because they send no request themselves. */
+  makeLive(): void {
+    const { watches, isLiveByDefault } = this.#deps;
+    if (!this.#isUsed) return;
+    queueMicrotask(() => {
+      const queries = watches.liveQueries(isLiveByDefault);
+      if (queries.some(({ isEstablished, options }) => !isEstablished && this.#find(options)))
+        this.#recovery.adoptCachedQueries();
+    });
+  }
+
+  /** Drops the written result of a query, so that it cannot return once its records are hidden or evicted. */
+  forget(request: Read): void {
+    if (!this.#isUsed) return;
+    const written = this.#written;
+    const variables = membersOf(request.variables);
+    const names = fieldsOf(request).map(({ name: fieldName, node: field }) =>
+      written.policies.getStoreFieldName({ typename: 'Query', fieldName, field, variables }),
+    );
+    const hasChanged = written.modify({
+      fields: (value: unknown, { storeFieldName, DELETE }) =>
+        names.includes(storeFieldName) ? DELETE : value,
+    });
+    if (hasChanged) written.gc();
+  }
+
+  clear(): void {
+    if (this.#isUsed) void this.#written.reset();
+    this.#isUsed = false;
+  }
+
+  #find(options: Read) {
+    const models = this.#models();
+    const id = options.id ?? options.rootId ?? 'ROOT_QUERY';
+    const [model = ''] = id.split(':');
+    const isUnread = isRoot(options)
+      ? mayBeTyped(models, fieldsOf(options))
+      : models.catalog.model(model) &&
+        models.edits.peek(model, id.slice(model.length + 1)) === undefined;
+    const found = isUnread && this.#written.diff({ ...options, id, optimistic: false });
+    return found && found.complete ? found : undefined;
+  }
+
+  #warn(message: string): void {
+    // eslint-disable-next-line no-console -- The mistake has no other way to reach the developer.
+    if (!this.#warned.has(message)) console.warn(`quorate-client: ${message}`);
+    this.#warned.add(message);
+  }
+}
+
+function isRoot({ id, rootId }: Pick<Read, 'id' | 'rootId'>): boolean {
+  return (id ?? rootId ?? 'ROOT_QUERY') === 'ROOT_QUERY';
+}
+
+function fieldsOf({ query, variables }: Read): Selected[] {
+  return selectedFields({ query, variables: membersOf(variables) });
+}
