@@ -190,19 +190,19 @@ describe('a visit with stored models', () => {
     expect(sent[1].query).toContain('idempotencyKey');
   });
 
-  test.each([
-    ['waits until a gateway has confirmed them', false, [{}]],
-    ['fails offline once a gateway has confirmed them', true, []],
-  ])('has a custom mutation that %s', async (_, isConfirmed, sent) => {
-    const client = world.connect(options);
-    if (isConfirmed) await openColumn({}, client);
-    world.network.cut();
-    const outcome = world.mutate(client, 'mutation Custom { createOrder(input: {}) { id } }');
-    await pass(60_000);
-    await reconnect();
-    expect(await outcome).not.toBe('OK');
-    expect(world.requestsNamed('Custom').map(({ variables }) => variables)).toEqual(sent);
-  });
+  test.each([false, true])(
+    'queues a mutation that a later push may have added (after a query: %s)',
+    async (isConfirmed) => {
+      const client = world.connect(options);
+      if (isConfirmed) await openColumn({}, client);
+      world.network.cut();
+      const outcome = world.mutate(client, 'mutation Custom { createOrder(input: {}) { id } }');
+      await pass(60_000);
+      await reconnect();
+      expect(await outcome).not.toBe('OK');
+      expect(world.requestsNamed('Custom').map(({ variables }) => variables)).toEqual([{}]);
+    },
+  );
 });
 
 test.each(['cache-first', 'network-only'])(

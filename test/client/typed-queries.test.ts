@@ -420,7 +420,7 @@ describe('a unique lookup', () => {
     const storage = memoryStorage();
     const older = {
       ...storage,
-      setItem: (key, text) => storage.setItem(key, text.replaceAll('queryNames', 'other')),
+      setItem: (key, text) => storage.setItem(key, text.replace(/queryNames|digest/g, 'other')),
     };
     await open('{ users { nodes { id } } }', {}, world.connect({ models: { storage: older } }));
     const page = await open(lookup, { name: 'ada' }, world.connect({ models: { storage } }));

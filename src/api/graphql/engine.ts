@@ -31,9 +31,10 @@ import { takeSlice } from '../../base/runtime/time-slices.ts';
 import { Turns } from '../../base/runtime/turns.ts';
 import { tenantNameOf, type Principal } from '../../security/tenancy/principal.ts';
 import { publicError, withMutationOutcome } from './mask-errors.ts';
+import { addCatalog } from './models/endpoints/catalog-query.ts';
 import type { Api } from './models/endpoints/served-api.ts';
 import { createScanWarner, withPlan } from './models/queries/plan-report.ts';
-import type { Services } from './request-context.ts';
+import type { Preferences, Services } from './request-context.ts';
 import {
   createResultStream,
   type ResultStreamHooks,
@@ -86,7 +87,11 @@ export interface Engine extends DocumentAdmission {
   selectSchema(
     document: DocumentNode,
     principal: Principal,
-    scope?: { readonly api?: Api; readonly base?: GraphQLSchema },
+    scope?: {
+      readonly api?: Api;
+      readonly base?: GraphQLSchema;
+      readonly preferences?: Preferences;
+    },
   ): Selection | Promise<Selection>;
   /** Returns the same tenant's schema as an extension of `base`. */
   rebase(models: TenantSchema, base: GraphQLSchema): TenantSchema;
@@ -158,8 +163,15 @@ export function createEngine(
       return estimatedMs > 0 ? turns.take(tenant) : undefined;
     },
     parse: (source) => documents.parse(source),
-    selectSchema: (document, { tenant, role }, { api = 'main', base = fullSchema } = {}) =>
-      selector.select(document, { tenant, api, base }, role),
+    selectSchema(
+      document,
+      { tenant, role },
+      { api = 'main', base = fullSchema, preferences } = {},
+    ) {
+      const selected = selector.select(document, { tenant, api, base }, role);
+      const version = preferences?.quorate?.catalog?.version;
+      return version ? selector.atLeast(version, document, selected) : selected;
+    },
     rebase: (models, base) => selector.rebase(models, base),
     subscriberFor,
     validate: createValidator(documents, visible, { fullSchema, toPublic }),
@@ -261,6 +273,7 @@ function createExecution(
       const result = running instanceof Promise ? await running : running;
       const merging = mergeOutgoingSessions(context, original);
       if (merging) await merging;
+      if (context.reply && operation.models) addCatalog(context, operation.models);
       const { refusal } = context.progress;
       return refusal ? toErrorResult(refusal) : result;
     } catch (error) {

@@ -7,6 +7,7 @@ import {
   restartingSubscription,
   type SubscriptionContext,
 } from './custom-subscription.ts';
+import { extensionOf } from './extension.ts';
 import { getFeedDocument, readEvent, type FeedDocument } from './feed-document.ts';
 import { bypassGatewayCache } from './no-cache.ts';
 import { operationTypeOf, usesCache } from './operation.ts';
@@ -75,6 +76,7 @@ export function resumeLink(options: ResumeLinkOptions = {}): ApolloLink {
   return new ApolloLink((operation, forward) => {
     // A result from before the gap would lack the changes that the feed skipped.
     if (isRefreshing(operation.client)) bypassGatewayCache(operation);
+    if (extensionOf(operation)?.['follow']) return forward(operation);
     if (isRestartable(operation))
       return withReconnects(forward, () => restartingSubscription(operation, options));
     const { quorateModel } = operation.getContext() as SubscriptionContext;

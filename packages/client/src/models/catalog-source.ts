@@ -1,11 +1,14 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { parse } from 'graphql';
+import { parse, type DocumentNode } from 'graphql';
 import { apiOf, urlOf } from '../endpoints.ts';
 import { hasCode, isUnauthenticated } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
+import { extensionOf } from '../links/extension.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import type { Transport } from '../sync/transport.ts';
+import type { Response } from './data/response-reader.ts';
+import { errorsOf, exchange } from './exchange.ts';
 import { ModelCatalog, membersOf, type CatalogData } from './schema/catalog.ts';
 
 export interface CatalogDeps {
@@ -16,6 +19,13 @@ export interface CatalogDeps {
   readonly onChange: (catalog: ModelCatalog) => void;
 }
 
+/** What a gateway sends beside the models in a reply. */
+interface Details {
+  readonly digest?: string | undefined;
+  readonly customMutations?: readonly string[] | undefined;
+}
+
+/** A gateway that requires trusted documents admits these exact texts. */
 const mainQuery = parse('query QuorateModels { models { version models } }');
 const appQuery = parse('query QuorateModels { models: _models { version models } }');
 
@@ -27,8 +37,8 @@ export class CatalogSource {
   #catalog: ModelCatalog | undefined;
   #isRestored = false;
   #isFetched = false;
-  /** The highest version that a response has named. */
-  #servedVersion = 0;
+  #details: Details = {};
+  #hasExtension: boolean | undefined;
   /** The highest version for which a gateway has been asked. */
   #requestedVersion = 0;
   #refreshing: Promise<void> | undefined;
@@ -42,13 +52,31 @@ export class CatalogSource {
     return this.#catalog;
   }
 
-  /** Whether a gateway has supplied the catalog or named its version. A stored copy may lack the models of a later push. */
-  get isConfirmed(): boolean {
-    return this.#isFetched || this.#catalog?.version === this.#servedVersion;
+  /** Whether any gateway has shown that `extensions.quorate` reaches it. Undefined until one has responded. */
+  get hasExtension(): boolean | undefined {
+    return this.#hasExtension;
   }
 
-  noteServed(version: number): void {
-    this.#servedVersion = Math.max(this.#servedVersion, version);
+  /** Identifies the catalog to a gateway, which replies with its own if that differs. */
+  get known() {
+    return { version: this.#catalog?.version ?? 0, digest: this.#details.digest };
+  }
+
+  /** Returns whether a gateway has said that a mutation is a custom one, despite its name. */
+  isCustom(mutation: string): boolean {
+    return this.#details.customMutations?.includes(mutation) === true;
+  }
+
+  /** Takes in the response to a request with the extension. */
+  noteReply(response: Response): void {
+    const reply = extensionOf(response);
+    if (reply ?? response.data) this.#hasExtension ||= reply !== undefined;
+    const served = reply?.['catalog'] as (CatalogData & Details) | undefined;
+    if (!served || served.digest === this.#details.digest) return;
+    // The response may be a late one, or the tenant may have been created again.
+    if (this.#isFetched && served.version < this.known.version)
+      this.refresh().catch(() => undefined);
+    else this.#keep(served);
   }
 
   /** Loads the stored copy, once the user is known. */
@@ -68,9 +96,9 @@ export class CatalogSource {
   }
 
   /** Takes a copy from a cache or from storage, unless it is older than the known one. */
-  adopt(copy: CatalogData): void {
+  adopt(copy: CatalogData & Details): void {
     const isOutdated = this.#catalog && (this.#isFetched || this.#catalog.version >= copy.version);
-    if (!isOutdated) this.#set(new ModelCatalog(copy));
+    if (!isOutdated) this.#set(copy);
   }
 
   isBehind(version: number): boolean {
@@ -88,22 +116,32 @@ export class CatalogSource {
   }
 
   async #fetch(version: number): Promise<void> {
-    let catalog = noModels;
+    let served: CatalogData = noModels;
     try {
       const { models } = membersOf(await this.#request());
-      if (models) catalog = new ModelCatalog(models as CatalogData);
+      if (models) served = models as CatalogData;
     } catch (error) {
       const isRefusal = CombinedGraphQLErrors.is(error) && !isUnauthenticated(error);
-      // An older gateway lacks the field, and one that requires trusted documents refuses the query.
+      // An older gateway lacks the field, or refuses the query if it requires trusted documents.
       if (!isRefusal || isTransientWriteError(error)) throw error;
       this.#requestedVersion = version;
+      this.#hasExtension ??= false;
+      // During an upgrade, other gateways have supplied the models.
+      if (hasCode(error, 'FORBIDDEN') && this.#details.digest) return;
     }
+    this.#keep(served);
+  }
+
+  #keep(served: CatalogData & Details): void {
     this.#isFetched = true;
-    if (JSON.stringify(catalog) === JSON.stringify(this.#catalog)) return;
-    this.#set(catalog);
+    const catalog = this.#set(served);
     try {
       const { storage } = this.#deps;
-      if (catalog.models.length > 0) storage?.setItem(this.#storageKey, JSON.stringify(catalog));
+      if (catalog.models.length > 0)
+        storage?.setItem(
+          this.#storageKey,
+          JSON.stringify(Object.assign({}, catalog, this.#details)),
+        );
       else storage?.removeItem(this.#storageKey);
     } catch {
       // Without a copy, typed mutations are queued but not shown if the next page starts offline.
@@ -113,10 +151,16 @@ export class CatalogSource {
   /** The field is `_models` at `/app/graphql`, which a proxy may serve under any address. */
   #request(): Promise<unknown> {
     const { transport, url } = this.#deps;
-    if (apiOf(url) === 'app') return transport.request(appQuery, {});
-    return transport.request(mainQuery, {}).catch((error: unknown) => {
+    const send = async (query: DocumentNode): Promise<unknown> => {
+      const response = await exchange(transport, { query, variables: {}, extension: {} }, {});
+      this.noteReply(response);
+      if (response.errors?.length) throw errorsOf(response);
+      return response.data;
+    };
+    if (apiOf(url) === 'app') return send(appQuery);
+    return send(mainQuery).catch((error: unknown) => {
       if (!hasCode(error, 'GRAPHQL_VALIDATION_FAILED')) throw error;
-      return transport.request(appQuery, {});
+      return send(appQuery);
     });
   }
 
@@ -128,8 +172,12 @@ export class CatalogSource {
     return `quorate-models ${url} ${this.#deps.user.name ?? ''}`;
   }
 
-  #set(catalog: ModelCatalog): void {
-    this.#catalog = catalog;
-    this.#deps.onChange(catalog);
+  #set(data: CatalogData & Details): ModelCatalog {
+    const { digest, customMutations } = data;
+    const catalog = new ModelCatalog(data);
+    const isChanged = JSON.stringify(catalog) !== JSON.stringify(this.#catalog);
+    if (isChanged || digest) this.#details = { digest, customMutations };
+    if (isChanged) this.#deps.onChange((this.#catalog = catalog));
+    return catalog;
   }
 }

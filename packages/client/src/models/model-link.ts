@@ -6,7 +6,6 @@ import {
   type ObservableQuery,
 } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { apiOf } from '../endpoints.ts';
 import { asError } from '../errors.ts';
 import { andThen, type Identity, type IdentityEvent, type User } from '../identity/identity.ts';
 import { operationTypeOf, usesCache } from '../links/operation.ts';
@@ -27,7 +26,7 @@ import { membersOf, type ModelCatalog } from './schema/catalog.ts';
 import { isTyped, just, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
 import { ModelWrites } from './writes/model-writes.ts';
-import { isQueueable, looksGenerated, mutationIdPrefix } from './writes/pending-mutation.ts';
+import { mayWriteRecords, mutationIdPrefix } from './writes/pending-mutation.ts';
 
 export interface ModelOptions {
   /**
@@ -146,7 +145,11 @@ export class ModelLink extends ApolloLink {
       if (data) return just({ data });
       const [root] = fields;
       const feed = models.catalog.root('subscription', root?.name ?? '');
-      if (feed) operation.setContext({ quorateModel: feed.model });
+      if (feed)
+        operation.setContext({
+          quorateModel: feed.model,
+          quorateHasExtension: models.source.hasExtension,
+        });
       const results = sendOperation(call);
       return feed ? results : this.#withCatchUp(operation, results);
     });
@@ -163,7 +166,7 @@ export class ModelLink extends ApolloLink {
   #mutate(call: Call): Observable<Result> | Promise<Observable<Result>> {
     const { operation } = call;
     const { outbox: isQueued = true } = membersOf(operation.getContext());
-    if (isQueued === false || !looksGenerated(operation, apiOf(this.#deps.url)))
+    if (isQueued === false || !mayWriteRecords(this.#current(), operation))
       return sendOperation(call);
     const login = this.#deps.identity.tryCheck();
     // A mutation belongs to the user who is signed in now, however long it waits below.
@@ -184,9 +187,8 @@ export class ModelLink extends ApolloLink {
     const { identity } = this.#deps;
     const refusal = identity.refusalFor(models.user);
     if (refusal) throw refusal;
-    // While the models are unknown or may be outdated, the queue decides this when it reaches a gateway.
-    if (models.source.isConfirmed && !isQueueable(models.catalog, operation))
-      return sendOperation(call);
+    // The stored models are known only once the user is.
+    if (!mayWriteRecords(models, operation)) return sendOperation(call);
     const delivery = this.#writesOf(models).add({
       request: { query: operation.query, variables: operation.variables },
       context: operation.getContext(),

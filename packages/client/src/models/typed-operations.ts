@@ -2,16 +2,21 @@
 import { Observable, type ApolloLink, type ObservableQuery } from '@apollo/client';
 import { OperationTypeNode } from 'graphql';
 import { isDenial } from '../access.ts';
+import { usesKeys } from '../endpoints.ts';
+import { extendOperation, extensionOf } from '../links/extension.ts';
 import { inheritedLevel } from '../links/named-level.ts';
 import { bypassGatewayCache } from '../links/no-cache.ts';
+import { isCustomMutation, isCustomSubscription } from '../links/operation.ts';
 import { cloneOperation } from '../links/reconnect.ts';
 import type { Watch } from './cache/watches.ts';
 import { applyMore } from '../sync/pages.ts';
 import type { AcceptOptions, Response } from './data/response-reader.ts';
 import { findRoundedLiteral } from './documents/rounded-literals.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
-import { deferred, isDocumentRefused } from './exchange.ts';
+import { deferred } from './exchange.ts';
+import { isGenericQuery } from './live/recovery.ts';
 import { markStaleLists } from './live/stale-reads.ts';
+import { membersOf } from './schema/catalog.ts';
 import {
   rootListOf,
   specOf,
@@ -50,31 +55,19 @@ export function withoutAdditions(response: Response, original: Request): Result 
   return { ...response, data: project(response.data, selectedFields(original), 'key') } as Result;
 }
 
-/**
- * Sends an operation. Until the client knows the tenant's models, it sends every operation unchanged. A response that
- * names a newer schema then makes it learn them, and repeat the query with whole records.
- */
-export function sendOperation(call: Call, mayRepeat = true): Observable<Result> {
+/** Sends an operation unchanged, and asks for whole records. The response brings the models if the client lacks them. */
+export function sendOperation(call: Call): Observable<Result> {
   const { operation, forward } = call;
   const before = call.models();
-  const { catalog } = before;
-  const request = isTyped(before, operation) ? before.extend(operation) : undefined;
-  const isQuery = operation.operationType === OperationTypeNode.QUERY;
-  const rounded = request && isQuery && findRoundedLiteral(catalog, operation.query);
-  if (rounded)
-    throw new TypeError(
-      `Apollo's cache would round the number ${rounded} in this query. Write a Decimal or a BigInt as a string: "${rounded}".`,
-    );
-  const sent = request
-    ? Object.assign(cloneOperation(operation), {
-        query: request.query,
-        variables:
-          operation.operationType === OperationTypeNode.MUTATION
-            ? withoutReadOnlyMembers(before, request)
-            : operation.variables,
-      })
-    : operation;
-  const isFresh = request !== undefined && rereadsLiveList(before, operation);
+  const { query, variables, operationType } = operation;
+  if (isGeneric(before, operation)) return forward(operation);
+  checkLiterals(before, operation);
+  const request = before.extend<Request>({ query, variables });
+  const sent = cloneOperation(operation);
+  extendOperation(sent, request.extension ?? {});
+  if (operationType === OperationTypeNode.MUTATION)
+    sent.variables = withoutReadOnlyMembers(before, request);
+  const isFresh = isTyped(before, operation) && rereadsLiveList(before, operation);
   if (isFresh) bypassGatewayCache(sent);
   const startedAt = before.data.tick();
   let version = 0;
@@ -82,23 +75,58 @@ export function sendOperation(call: Call, mayRepeat = true): Observable<Result> 
   return concatResults(forward(sent), (result) => {
     const response = result as Response;
     const models = call.models();
-    models.source.noteServed(version);
-    const deliver = () =>
-      request && models === before
-        ? takeIn(call, { request, response, startedAt, isFresh })
-        : just(result);
-    const isRefused = request !== undefined && isDocumentRefused(response);
-    if (!mayRepeat || !(isQuery || isRefused)) {
-      models.noteVersion(version);
-      return deliver();
-    }
-    const repeatIfChanged = () =>
-      models.catalog !== catalog && (request !== undefined || isTyped(models, operation))
-        ? sendOperation(call, false)
-        : deliver();
-    if (!isRefused && !models.source.isBehind(version)) return repeatIfChanged();
-    return models.source.refresh(version).then(repeatIfChanged);
+    // The operation was the first to notice a change of user, so it named the previous user's models.
+    if (models !== before)
+      return operationType === OperationTypeNode.QUERY
+        ? sendOperation(call)
+        : just(withoutAdditions(response, operation));
+    models.source.noteReply(response);
+    checkLiterals(models, operation);
+    if (!extensionOf(response)) return passOn(models, operation, { response, version });
+    if (!isTyped(models, operation)) return just(withoutAdditions(response, operation));
+    return takeIn(call, { request, response, startedAt, isFresh });
   });
+}
+
+/** Returns whether no push can make an operation a typed one. */
+function isGeneric({ api }: UserModels, operation: Operation): boolean {
+  if (api === 'app') return usesKeys(operation);
+  if (operation.operationType === OperationTypeNode.QUERY)
+    return selectedFields(operation).every(({ name }) => isGenericQuery(name));
+  return !isCustomMutation(operation) && !isCustomSubscription(operation);
+}
+
+function checkLiterals(models: UserModels, operation: Operation): void {
+  const isQuery = operation.operationType === OperationTypeNode.QUERY;
+  const rounded = isQuery && findRoundedLiteral(models.catalog, operation.query);
+  if (rounded && isTyped(models, operation))
+    throw new TypeError(
+      `Apollo's cache would round the number ${rounded} in this query. Write a Decimal or a BigInt as a string: "${rounded}".`,
+    );
+}
+
+/** An older gateway returns partial records. Apollo shows its response as it is, unless the cache has the query's data. */
+function passOn(
+  models: UserModels,
+  operation: Operation,
+  { response, version }: { response: Response; version: number },
+): Step {
+  const deliver = () => just(response as Result);
+  if (operation.operationType !== OperationTypeNode.QUERY) {
+    models.noteVersion(version);
+    return deliver();
+  }
+  const { data, catalog, source } = models;
+  for (const { key, name, args } of selectedFields(operation)) {
+    const root = catalog.root('query', name);
+    const isServed = key in membersOf(response.data);
+    const record =
+      isServed && root?.kind === 'get' && data.peek(root.model.name, String(args['id']));
+    if (record) data.forget(record);
+  }
+  unloadLists(models, operation, (key) => Boolean(response.data) || isDeniedAt(response, key));
+  models.publish();
+  return source.isBehind(version) ? source.refresh(version).then(deliver) : deliver();
 }
 
 /** Returns whether a query refetches or extends a live list, whose rows a stale page would hide or restore. */
@@ -146,7 +174,8 @@ function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange)
   });
   if (kind === 'read' && !isFresh)
     markStaleLists(models.data, request, { startedAt, records, lists });
-  if (kind === 'read') unloadDeniedLists(models, request, response);
+  if (kind === 'read' && response.errors)
+    unloadLists(models, request, (key) => isDeniedAt(response, key));
   const finish = (): Observable<Result> => {
     models.publish();
     return just(withoutAdditions(response, operation));
@@ -199,13 +228,20 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
   };
 }
 
-/** Lets a denied query show its error instead of the rows that it had. */
-function unloadDeniedLists(models: UserModels, request: Request, { errors = [] }: Response): void {
+function isDeniedAt({ errors = [] }: Response, key: string): boolean {
+  return errors.some((error) => isDenial(error) && error.path?.join() === key);
+}
+
+/** Lets a query show its response or its error instead of the rows that it had. */
+function unloadLists(
+  models: UserModels,
+  request: Request,
+  isUnloaded: (key: string) => boolean,
+): void {
   const { data, catalog } = models;
-  for (const { key, name, args } of errors.length > 0 ? selectedFields(request) : []) {
+  for (const { key, name, args } of selectedFields(request)) {
     const root = catalog.root('query', name);
-    const isDenied = errors.some((error) => isDenial(error) && error.path?.join() === key);
-    const spec = root && isDenied && rootListOf(root, args);
+    const spec = root && isUnloaded(key) && rootListOf(root, args);
     if (!spec) continue;
     for (const list of [data.list(spec), data.list(summarySpecOf(spec))]) {
       for (const { id } of data.rows(list)) data.doubt(data.record(list.collection, id));

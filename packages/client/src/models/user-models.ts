@@ -19,7 +19,7 @@ import { CatalogSource, noModels } from './catalog-source.ts';
 import { PendingEdits } from './data/edits.ts';
 import { ResponseReader, type AcceptOptions, type Response } from './data/response-reader.ts';
 import { Summaries } from './data/summaries.ts';
-import { RecordSelections } from './documents/record-selections.ts';
+import { WholeRecords } from './documents/whole-records.ts';
 import { selectedFields, type Request, type Selected } from './documents/selections.ts';
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
@@ -51,7 +51,7 @@ export class UserModels implements PolicySource {
   readonly summaries: Summaries;
   /** The records that a query shows as null until they are read. */
   readonly provisional = new Set<RecordState<Values>>();
-  selections = new RecordSelections(noModels);
+  readonly selections = new WholeRecords(() => this.catalog);
   demand: ModelDemand;
   readonly #deps: UserModelsDeps;
   readonly #engine: Engine<Values>;
@@ -100,9 +100,14 @@ export class UserModels implements PolicySource {
     return !this.#isStopped && this.#deps.identity.user === this.user;
   }
 
-  /** Adds the selections that `accept` needs. */
-  extend({ query, variables }: Request): Request {
-    return { query: this.selections.extend(query), variables };
+  /** Asks for the whole records that `accept` needs, and for the models if they have changed. */
+  extend<R extends Request>(request: R): R {
+    const extension = {
+      ...request.extension,
+      ...this.selections.extension,
+      catalog: this.source.known,
+    };
+    return { ...request, extension };
   }
 
   /** Takes in the response to an extended request, and returns the records that it mentioned. */
@@ -111,6 +116,7 @@ export class UserModels implements PolicySource {
     response: Response,
     options: AcceptOptions,
   ): ReadonlySet<RecordState<Values>> {
+    this.source.noteReply(response);
     const { data, catalog, provisional, summaries } = this;
     if (!this.isActive) return new Set();
     const reader = new ResponseReader(
@@ -126,7 +132,8 @@ export class UserModels implements PolicySource {
       response,
     );
     const { operation } = getMainDefinition(request.query) as OperationDefinitionNode;
-    reader.read(operation, selectedFields(request));
+    const fields = request.fields ?? selectedFields(request);
+    reader.read(operation, this.selections.fieldsOf(operation, fields, request.query));
     return reader.records;
   }
 
@@ -150,7 +157,6 @@ export class UserModels implements PolicySource {
 
   /** Refreshes the catalog in the background if a response came from a newer schema. */
   readonly noteVersion = (version: number): void => {
-    this.source.noteServed(version);
     // The next response tries again.
     if (this.source.isBehind(version)) this.source.refresh(version).catch(() => undefined);
   };
@@ -196,7 +202,7 @@ export class UserModels implements PolicySource {
     const { watches, isLiveByDefault } = this.#deps;
     for (const watch of watches.all) {
       // A query that the cache has served never reaches a link, but rereads must select its `_meta` too.
-      if (watch.query) this.selections.extend(watch.options.query);
+      if (watch.query) this.selections.note(watch.fields);
       demand.add(watch, watch.isLive(isLiveByDefault));
     }
     for (const [list, fields] of demand.summaryFields) this.summaries.select(list, fields);
@@ -242,7 +248,6 @@ export class UserModels implements PolicySource {
   }
 
   #onCatalog(catalog: ModelCatalog): void {
-    this.selections = new RecordSelections(catalog, this.selections);
     this.#deps.onCatalog(catalog, this.user);
     for (const record of this.data.records()) this.data.recordChanged(record);
     this.#engine.schedule();

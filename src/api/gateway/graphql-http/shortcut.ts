@@ -70,14 +70,15 @@ async function run(
     const turn = engine.turnToParse(source, principal);
     if (turn) await turn;
     const document = engine.parse(source);
-    const selection = engine.selectSchema(document, principal, { api });
+    const preferences = parsePreferences((name) => incoming.header(name), extensions);
+    const selection = engine.selectSchema(document, principal, { api, preferences });
     const models = selection instanceof Promise ? await selection : selection;
     const context = createRequestContext(services, {
       principal,
       reservation,
       arrival,
       transport: 'http',
-      preferences: parsePreferences((name) => incoming.header(name), extensions),
+      preferences,
       variablesSource,
     });
     const operation = derive({ document, operationName, variables, context, models });

@@ -138,7 +138,10 @@ function prepareInEngine(
       subscribe: () => engine.subscribe(operation).finally(() => (operation.models = undefined)),
     };
   };
-  const selection = engine.selectSchema(document, options.principal, { api });
+  const selection = engine.selectSchema(document, options.principal, {
+    api,
+    preferences: options.preferences,
+  });
   return selection instanceof Promise ? selection.then(prepare) : prepare(selection);
 }
 

@@ -26,11 +26,15 @@ export function createTenantSchemas(engine: Engine) {
       return undefined; // the parse step reports it, where plugins can see it
     }
     operation.parsed = { source, document };
-    const { principal } = requestContextOf(context as HostContext);
+    const { principal, preferences } = requestContextOf(context as HostContext);
     const keep = (models: Selection): void => {
       operation.models = models;
     };
-    const selection = engine.selectSchema(document, principal, { api: operation.api, base });
+    const selection = engine.selectSchema(document, principal, {
+      api: operation.api,
+      base,
+      preferences,
+    });
     if (selection instanceof Promise) return selection.then(keep);
     keep(selection);
     return undefined;

@@ -1,9 +1,10 @@
 import { getOperationAST } from 'graphql';
 import type { Operation } from '../dispatch.ts';
 import type { Step } from './step.ts';
+import { withWholeRecords } from './whole-records.ts';
 
 /** Each step gets the result of the one before. */
-const steps: readonly Step[] = [];
+const steps: readonly Step[] = [withWholeRecords];
 
 /**
  * Replaces an admitted document with the one that `extensions.quorate` asks for. Transports call it before they validate

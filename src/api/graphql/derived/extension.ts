@@ -2,6 +2,7 @@ import type { ExecutionResult } from 'graphql';
 import { badInput } from '../../../base/errors.ts';
 import { withExtension } from '../execution/plain-result.ts';
 import { invalidMember } from './invalid-member.ts';
+import { parseCatalog, parseMeta, parseResume } from './members.ts';
 
 /** Each parser gets a member of `extensions.quorate` that is present, and throws `invalidMember` for a bad one. */
 const parsers = {
@@ -9,6 +10,9 @@ const parsers = {
     if (typeof value !== 'boolean') throw invalidMember('records', 'a boolean');
     return value;
   },
+  meta: parseMeta,
+  catalog: parseCatalog,
+  resume: parseResume,
 };
 
 /** What a request asks for beyond its document. */

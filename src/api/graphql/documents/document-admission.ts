@@ -96,8 +96,13 @@ export function createDocumentAdmission(
         return resolveDocumentId(documentId, mode) as AdmittedSource;
       }
       const text = resolveQuery(hasText(query) ? query : undefined, hash, { mode, tenant });
-      if (text !== undefined && mode === 'required' && !byHash.has(hashOf(text)))
-        throw untrustedError();
+      if (
+        text !== undefined &&
+        mode === 'required' &&
+        !byHash.has(hashOf(text)) &&
+        !isBuiltIn(text, request)
+      )
+        throw untrustedError(text);
       return text as AdmittedSource | undefined;
     },
   };
@@ -154,9 +159,23 @@ function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-function untrustedError(): StoreError {
-  const message =
-    'This tenant can run only trusted documents. Pass a "documentId", or ask an operator to add this document to the trusted list.';
+/**
+ * Recognizes the client's two queries that read no data. A client without the extension must not learn the models,
+ * because it would then rewrite the application's documents, and have them refused.
+ */
+function isBuiltIn(text: string, { extensions }: DocumentRequest): boolean {
+  const compact = text.length < 200 ? text.replace(/\s+/g, ' ') : '';
+  if (compact === 'query JoinSession { __typename }') return true;
+  return modelsQuery.test(compact) && 'quorate' in (Object(extensions) as object);
+}
+
+const modelsQuery =
+  /^query QuorateModels \{ models(: _models)? \{ version models (__typename )?\} \}$/;
+
+function untrustedError(text: string): StoreError {
+  const [, name] = /\b(?:query|mutation|subscription) (\w{1,80})/.exec(text) ?? [];
+  const subject = name ? `the operation "${name}"` : 'this document';
+  const message = `This tenant can run only trusted documents. Pass a "documentId", or ask an operator to add the exact text of ${subject} to the trusted list.`;
   return new StoreError('FORBIDDEN', message, { field: 'query' });
 }
 

@@ -40,7 +40,7 @@ export function* selectedFields(
 /** Ignores `@skip` and `@include`. Visits each fragment once, so it is safe for an invalid document. */
 export function rootFieldsOf(
   document: DocumentNode,
-  operation: OperationDefinitionNode,
+  operation: Pick<OperationDefinitionNode, 'selectionSet'>,
 ): FieldNode[] {
   const unvisited = new Map<string, SelectionSetNode>();
   for (const definition of document.definitions)

@@ -13,6 +13,7 @@ import {
 import { StoreError } from '../../../base/errors.ts';
 import { RawJson } from '../../../base/json/raw.ts';
 import type { ResponseMeter } from '../../../security/quotas/gateway-budget.ts';
+import { withReply } from '../derived/extension.ts';
 import { selectedFields } from '../documents/selected-fields.ts';
 import { requestContextOf, type HostContext } from '../extensions/host-context.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -140,9 +141,19 @@ export async function subscribeMetered(
   const source = await createSourceEventStream({ ...args, schema });
   if (!(Symbol.asyncIterator in source)) return source;
   const context = requestContextOf(args.contextValue as HostContext);
-  return mapMetered(source[Symbol.asyncIterator](), context, (rootValue, output, isClosed) =>
-    resolveEvent(rootValue, (event) => executeEvent(event, output, isClosed)),
-  );
+  const { records, resume } = context.preferences.quorate ?? {};
+  return mapMetered(source[Symbol.asyncIterator](), context, (rootValue, output, isClosed) => {
+    const resolving = resolveEvent(rootValue, (event) => executeEvent(event, output, isClosed));
+    if (!records && !resume) return resolving;
+    return resolving.then((result) => withReply(result, resume ? cursorOf(rootValue) : {}));
+  });
+}
+
+/** A model's event wraps that of the feed. A custom event has no cursor that the caller may see. */
+function cursorOf(rootValue: unknown): { cursor?: unknown } {
+  const { event = rootValue } = Object(rootValue) as Data;
+  const { __typename: type, cursor } = Object(event) as Data;
+  return /^(Entry(Changed|Left)|Feed(Bookmark|Gap))$/.test(String(type)) ? { cursor } : {};
 }
 
 /** The waits of an event for memory, in all about 10 seconds. */

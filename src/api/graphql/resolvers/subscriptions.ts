@@ -23,6 +23,7 @@ export const subscriptionResolvers: Pick<
         if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
         return context.changes.subscribe(context.principal, {
           ...args,
+          after: context.preferences.quorate?.resume?.after ?? args.after,
           equal: equalTexts(args.equal),
           fromValue: args.fromValue?.text,
           toValue: args.toValue?.text,

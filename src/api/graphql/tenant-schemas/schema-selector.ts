@@ -75,6 +75,18 @@ export class SchemaSelector {
       : this.#loadForRole(document, target, role);
   }
 
+  /** Reloads the schema if the caller knows a later version, whose fields whole records must have. */
+  atLeast(
+    version: number,
+    document: DocumentNode,
+    selected: Selection | Promise<Selection>,
+  ): Selection | Promise<Selection> {
+    if (selected instanceof Promise)
+      return selected.then((one) => this.atLeast(version, document, one));
+    if (!selected || selected.pushed.version >= version) return selected;
+    return this.newerThan(selected).then((newer) => newer?.variantFor(document) ?? selected);
+  }
+
   /** Returns the tenant's current schema. Rejects if it is not cached and cannot be read. */
   async current(target: Target): Promise<Selection> {
     const pushed = await this.#find(target.tenant);

@@ -65,6 +65,7 @@ export class TenantSchema {
   readonly #options: TenantSchemaOptions;
   readonly #sizing: Sizing;
   readonly #schemaBytes: number;
+  readonly #measuredAs = new WeakMap<DocumentNode, DocumentNode>();
   #roleBytes = 0;
   #maxRoleBytes: number | undefined;
   #derived: Derived;
@@ -199,7 +200,13 @@ export class TenantSchema {
     return document;
   }
 
-  measure(document: DocumentNode, variables: Variables): DocumentMetrics {
+  /** Gives a document the size of another that reads the same records, so that both pass the same limits. */
+  measureAs(document: DocumentNode, other: DocumentNode): void {
+    this.#measuredAs.set(document, other);
+  }
+
+  measure(given: DocumentNode, variables: Variables): DocumentMetrics {
+    const document = this.#measuredAs.get(given) ?? given;
     const cached = this.#derived.metrics.get(document);
     if (cached && cached.key === sizeKeyOf(cached.size, variables)) return cached.size;
     const size = measureDocument(document, variables, this.#sizing);

@@ -1,7 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parse, print } from 'graphql';
-import { RecordSelections } from '../../../../packages/client/src/models/documents/record-selections.ts';
-import { ModelCatalog } from '../../../../packages/client/src/models/schema/catalog.ts';
+import { derive } from '../../../../src/api/graphql/derived/derive.ts';
 import { createEngine } from '../../../../src/api/graphql/engine.ts';
 import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { stringifyResult } from '../../../../src/base/json/raw.ts';
@@ -38,17 +36,27 @@ function withTickets({ labels, compiled = true, quota = {} }, body) {
     };
     for (let n = 0; n < 10; n++) await world.put('Ticket', `t${n}`, {});
     await label('bug', labels);
-    const prepare = async (query, principal = admin, variables = {}) => {
+    const prepare = async (query, principal = admin, variables = {}, quorate?) => {
       const document = engine.parse(query);
       const models = await engine.selectSchema(document, principal);
       expect(engine.validate(document, principal, { models })).toEqual([]);
-      const request = { principal, transport: 'http', preferences: {}, variablesSource() {} };
-      return { document, models, variables, context: createRequestContext(services, request) };
+      const request = {
+        principal,
+        transport: 'http',
+        preferences: { quorate },
+        variablesSource() {},
+      };
+      return derive({
+        document,
+        models,
+        variables,
+        context: createRequestContext(services, request),
+      });
     };
-    const ask = async (query, as, variables) => {
+    const ask = async (query, as, variables, quorate?) => {
       const { totals } = admission.of('t');
       const before = totals.cost;
-      const result = await engine.execute(await prepare(query, as, variables));
+      const result = await engine.execute(await prepare(query, as, variables, quorate));
       return { ...JSON.parse(stringifyResult(result)), cost: Math.round(totals.cost - before) };
     };
     const follow = async (query) => engine.subscribe(await prepare(query));
@@ -132,9 +140,8 @@ test('a result that is too large neither hides a write nor ends a subscription',
     await events.return();
   }));
 
-test('the whole records that the client selects cost nothing more', () =>
-  withTickets({ labels: 2 }, async ({ ask, compiled: { models } }) => {
-    const selections = new RecordSelections(new ModelCatalog({ version: 1, models }));
+test('whole records cost nothing more', () =>
+  withTickets({ labels: 2 }, async ({ ask }) => {
     for (const query of [
       page('labels { nodes { ticket { id } } }'),
       page('labels { edges { cursor } totalCount }'),
@@ -142,7 +149,7 @@ test('the whole records that the client selects cost nothing more', () =>
       page('labels { ... on LabelConnection { nodes { id } } }'),
       'mutation { updateTicket(id: "t0", input: { title: "a" }) { id } }',
     ]) {
-      const { cost, errors } = await ask(print(selections.extend(parse(query))));
+      const { cost, errors } = await ask(query, admin, {}, { records: true });
       expect([query, cost, errors]).toEqual([query, (await ask(query)).cost, undefined]);
     }
   }));

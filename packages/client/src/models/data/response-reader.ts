@@ -22,6 +22,7 @@ import { summaryFields, type Summaries } from './summaries.ts';
 
 export interface Response {
   readonly data?: unknown;
+  readonly extensions?: Values | undefined;
   readonly errors?: readonly GraphQLFormattedError[] | undefined;
 }
 
@@ -165,7 +166,9 @@ export class ResponseReader {
     if (!node.value) return;
     const summary = node.fields.filter(({ name }) => summaryFields.includes(name));
     const others = node.fields.filter((field) => !summary.includes(field));
-    const hasRows = others.some(({ name }) => name === 'nodes' || name === 'edges');
+    const hasRows = others.some(
+      ({ name, key }) => (name === 'nodes' || name === 'edges') && key in membersOf(node.value),
+    );
     if (hasRows) this.#readList(spec, { ...node, fields: others });
     if (summary.length === 0) return;
     const summarySpec = summarySpecOf(spec);

@@ -1,4 +1,4 @@
-/** Builds the requests that keep watched queries current. `RecordSelections` adds the fields of their records. */
+/** Builds the requests that keep watched queries current. The gateway adds the fields of their records. */
 import { parse, type DocumentNode } from 'graphql';
 import { generatedName, modelType, type Model, type Values } from '../schema/catalog.ts';
 import {
@@ -59,10 +59,10 @@ function pageTypesOf(model: Model) {
 }
 
 /** Returns the fragments with which `pagesRequest` reads rows. */
-export function rowFragments(model: Model, recordFragment: string): string {
-  const rows = `edges { cursor node { ...Quorate${model.name} } }`;
+export function rowFragments(model: Model): string {
+  const rows = 'edges { cursor }';
   const info = 'pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
-  return `${pageFragment(model, `${rows} ${info}`)} ${recordFragment}`;
+  return pageFragment(model, `${rows} ${info}`);
 }
 
 export function pageFragment(model: Model, selections: string): string {

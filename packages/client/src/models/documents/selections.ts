@@ -18,6 +18,8 @@ export interface Request {
   readonly variables: Values;
   /** Sent as `extensions.quorate`. */
   readonly extension?: Values;
+  /** The root fields of the response, if they are not those of `query`. */
+  readonly fields?: readonly Selected[];
 }
 
 /** All occurrences of one response key, merged as execution merges them. */

@@ -14,7 +14,7 @@ import type { Transport } from '../../sync/transport.ts';
 import type { CatalogSource } from '../catalog-source.ts';
 import type { AcceptOptions, Response } from '../data/response-reader.ts';
 import type { Summaries } from '../data/summaries.ts';
-import type { RecordSelections } from '../documents/record-selections.ts';
+import type { WholeRecords } from '../documents/whole-records.ts';
 import {
   feedRequest,
   pageFragment,
@@ -41,7 +41,7 @@ export interface ModelHost {
   readonly transport: Transport;
   readonly catalog: ModelCatalog;
   readonly source: CatalogSource;
-  readonly selections: RecordSelections;
+  readonly selections: WholeRecords;
   readonly summaries: Summaries;
   readonly noteVersion: (version: number) => void;
   extend(request: Request): Request;
@@ -133,7 +133,7 @@ export class ModelSource implements Source<Values> {
     if (!model) return new Observable();
     const target = (selection as ListSelection | undefined) ?? id;
     const request = models.extend(feedRequest(model, target));
-    const context = { quorateRestart: false };
+    const context = { quorateRestart: false, quorateExtension: request.extension };
     return new Observable((observer) =>
       models.transport.observe(request.query, request.variables, context).subscribe({
         next(result): void {
@@ -188,15 +188,17 @@ export class ModelSource implements Source<Values> {
     const [{ level, spec, summary }] = batch as [PageRead];
     const specs = batch.map((read) => read.spec);
     const model = this.#models.catalog.model(spec.selection.collection) ?? spec.selection.model;
-    const fragments = summary
-      ? pageFragment(model, summary)
-      : rowFragments(model, this.#models.selections.fragmentOf(model));
+    const fragments = summary ? pageFragment(model, summary) : rowFragments(model);
     const pages = new Map<PageRead, Page>();
     let current: PageRead | undefined;
-    const response = await this.#readAtQuorum(level, (at) => pagesRequest(specs, fragments, at), {
-      listOf: (_, key) => (current = batch[Number(key.replace('page', ''))] as PageRead).list,
-      onPage: (_, page) => current && pages.set(current, page),
-    });
+    const response = await this.#readAtQuorum(
+      level,
+      (at) => this.#models.extend(pagesRequest(specs, fragments, at)),
+      {
+        listOf: (_, key) => (current = batch[Number(key.replace('page', ''))] as PageRead).list,
+        onPage: (_, page) => current && pages.set(current, page),
+      },
+    );
     for (const [read, page] of pages) onPage(read, page);
     return response;
   }
@@ -222,7 +224,7 @@ export class ModelSource implements Source<Values> {
   async #read(request: Request, kind: 'read' | 'quorum', handlers: PageHandlers) {
     const models = this.#models;
     const startedAt = models.data.tick();
-    const context = { quorateOnSchemaVersion: models.noteVersion };
+    const context = {};
     const response = await exchange(models.transport, request, context);
     if (isDocumentRefused(response)) await models.source.refresh();
     models.accept(request, response, { kind, startedAt, ...handlers });

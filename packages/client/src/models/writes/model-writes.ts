@@ -400,7 +400,6 @@ export class ModelWrites {
           },
           quorateApi: otherApi,
           quorateIsRepeatable: true,
-          quorateOnSchemaVersion: models.noteVersion,
         });
         if (!response.data) throw errorsOf(response);
         return () => {

@@ -26,6 +26,7 @@ import {
   type Selected,
 } from '../documents/selections.ts';
 import { membersOf, type ModelCatalog, type Values, type WriteKind } from '../schema/catalog.ts';
+import type { UserModels } from '../user-models.ts';
 
 /**
  * A typed mutation that no gateway has confirmed yet. It is stored as JSON, so its property names are part of the
@@ -79,10 +80,17 @@ const payloadFields = ['__typename', 'id', 'revision', 'writeId', 'receipt', 'se
 const writeArguments = ['id', 'input', 'expectedId', 'context', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
 
-/** Returns whether a mutation has the shape of generated fields, which makes it worth asking for the models. */
-export function looksGenerated(request: Request, api: Api = 'main'): boolean {
-  const fields = writtenFields(request);
+/**
+ * Returns whether a mutation belongs in the outbox. A field that the catalog lacks may come from a later push, so its
+ * shape decides until the queue has asked a gateway.
+ */
+export function mayWriteRecords(
+  { catalog, source, api }: Pick<UserModels, 'catalog' | 'source' | 'api'>,
+  request: Request,
+): boolean {
   const isGenerated = ({ name, args, fields: selected }: Selected): boolean => {
+    if (catalog.root('mutation', name)) return true;
+    if (source.isCustom(name)) return false;
     const [, kind, model] = generatedName.exec(name) ?? [];
     if (model === undefined || (api === 'main' && builtInMutations.includes(name))) return false;
     const isPayload = (field: Selected) =>
@@ -96,7 +104,7 @@ export function looksGenerated(request: Request, api: Api = 'main'): boolean {
       selected.every(isPayload)
     );
   };
-  return fields.length > 0 && fields.every(isGenerated);
+  return writtenFields(request).some(isGenerated);
 }
 
 /**
@@ -112,7 +120,10 @@ export function planMutation(
   const bindings = new Bindings(variables);
   const transaction = transactionOf(request.query);
   if (transaction) bindings.addKey(transaction, transactionKey, timeOrderedKey);
-  const fields = writtenFields({ query: request.query, variables });
+  // A mutation with any other field is sent as it is, but its edits are shown and keep their order.
+  const fields = writtenFields({ query: request.query, variables }).filter(({ name }) =>
+    generatedName.test(name),
+  );
   const madeAt = new Date().toISOString();
   const edits = fields.map(({ name, key, args, node }): RecordEdit => {
     const [, prefix, model = ''] = generatedName.exec(name) ?? [];

@@ -1,14 +1,19 @@
+import { hash } from 'node:crypto';
 import type { GraphQLSchema } from 'graphql';
 import { RawJson } from '../../../../base/json/raw.ts';
 import { noModels } from '../../../../data/models/empty-schema.ts';
-import type { Model } from '../../../../data/models/model.ts';
+import type { CompiledSchema, Model } from '../../../../data/models/model.ts';
 import { finishInSlices } from '../../../../base/runtime/time-slices.ts';
 import { canAccessKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
+import { canSelect, ruleOfField } from '../../field-rules.ts';
+import type { RequestContext } from '../../request-context.ts';
+import type { TenantSchema } from '../../tenant-schemas/tenant-schema.ts';
+import { memoize } from '../../../../base/runtime/memoize.ts';
 import type { QueryResolvers } from '../../resolver-types.generated.ts';
 import { queryNamesOf } from '../queries/query-names.ts';
 import { appCatalogField } from './app-base.ts';
 import { examplesOf } from './examples.ts';
-import { servedApi } from './served-api.ts';
+import { servedApi, type Api } from './served-api.ts';
 import {
   withAliasModels,
   apiShapeOf,
@@ -37,31 +42,80 @@ function withApiNames(model: Model, models: readonly Model[]): Model {
   return { ...model, shape, indexes, relations };
 }
 
-/** Describes the models with the names that they have at the request's endpoint. */
+/** Describes the models with the names that they have at an endpoint. */
+function describe(
+  api: Api,
+  gatewayBase: GraphQLSchema,
+  stored: CompiledSchema,
+  isShown: (keyspace: string) => boolean,
+) {
+  const { base, compiled } = servedApi(api, gatewayBase, stored);
+  const names = queryNamesOf(compiled, base);
+  const declared = withAliasModels(stored.models);
+  const models = compiled.models
+    .map((model, at) => ({ ...model, declaredAs: declared[at]?.names.type }))
+    .filter(({ name }) => isShown(name))
+    .map((model) => withApiNames(model, compiled.models));
+  const described = models.map((model) => ({
+    ...model,
+    rules: undefined,
+    apiShape: undefined,
+    queryNames: names.get(typeNameOf(model)),
+  }));
+  return { models, text: JSON.stringify(described) };
+}
+
 export function catalogQuery(baseSchema: () => GraphQLSchema): Pick<QueryResolvers, 'models'> {
   return {
     models: async (_root, _args, { schemas, principal, clock }, { fieldName }) => {
       const pushed = await schemas.find(principal.tenant);
       const api = fieldName === appCatalogField ? 'app' : 'main';
-      const { base, compiled } = servedApi(api, baseSchema(), pushed?.compiled ?? noModels);
-      const names = queryNamesOf(compiled, base);
-      const declared = withAliasModels(pushed?.compiled.models ?? []);
-      const models = compiled.models
-        .map((model, at) => ({ ...model, declaredAs: declared[at]?.names.type }))
-        .filter(({ name }) => canAccessKeyspace(principal, name))
-        .map((model) => withApiNames(model, compiled.models));
-      const described = models.map((model) => ({
-        ...model,
-        rules: undefined,
-        apiShape: undefined,
-        queryNames: names.get(typeNameOf(model)),
-      }));
+      const { models, text } = describe(api, baseSchema(), pushed?.compiled ?? noModels, (name) =>
+        canAccessKeyspace(principal, name),
+      );
       return {
         version: pushed?.version ?? 0,
-        models: new RawJson(JSON.stringify(described)),
+        models: new RawJson(text),
         examples: () =>
           finishInSlices(clock, examplesOf(withoutAliases(models), principal.role === 'USER')),
       };
     },
+  };
+}
+
+/** Returns the custom mutations whose names a client could take for those of a model that it does not know yet. */
+function lookalikesOf({ served }: TenantSchema) {
+  return Object.values(served.base.getMutationType()?.getFields() ?? {}).flatMap((field) => {
+    const rule = ruleOfField('Mutation', field);
+    return rule?.custom && /^(create|update|delete)[A-Z]/.test(field.name)
+      ? { name: field.name, rule }
+      : [];
+  });
+}
+
+/** A version is not enough: an upgrade can change the description, and a new database starts again at 1. */
+const digestOf = memoize((schema: TenantSchema) => {
+  const { api, base, pushed } = schema;
+  const { text } = describe(api, base, pushed.compiled, () => true);
+  return hash('sha256', JSON.stringify([pushed.version, lookalikesOf(schema)]) + text).slice(0, 16);
+});
+
+/** Adds the description of the models to the reply, if the client has asked for it and has another. */
+export function addCatalog(context: RequestContext, schema: TenantSchema): void {
+  const { preferences, principal, reply, reservation } = context;
+  const known = preferences.quorate?.catalog;
+  if (!reply || !known || known.digest === digestOf(schema)) return;
+  const { api, base, pushed } = schema;
+  const { text } = describe(api, base, pushed.compiled, (name) =>
+    canAccessKeyspace(principal, name),
+  );
+  // The operation has run, so it is too late to refuse it.
+  reservation.force(text.length);
+  const custom = lookalikesOf(schema).filter(({ rule }) => canSelect(principal.role, rule));
+  reply['catalog'] = {
+    version: pushed.version,
+    digest: digestOf(schema),
+    models: new RawJson(text),
+    customMutations: custom.map(({ name }) => name),
   };
 }

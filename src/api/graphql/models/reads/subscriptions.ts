@@ -96,7 +96,9 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
       const { allowedLevels } = account.quota;
       if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
       checkIndexVariables(indexed, info);
-      const after = (args['after'] ?? undefined) as string | undefined;
+      const after = (context.preferences.quorate?.resume?.after ?? args['after'] ?? undefined) as
+        | string
+        | undefined;
       const snapshot = args['snapshot'] === true;
       let events: AsyncIterableIterator<ChangeEvent>;
       let isShown: (entry: Entry) => boolean = () => true;
