@@ -37,6 +37,10 @@ export interface Defects {
   readonly feed?: (feed: Feed, world: World) => Feed;
   /** Wraps the feed above the access rules, which the GraphQL engine uses. */
   readonly userFeed?: (feed: Feed) => Feed;
+  /** Replaces the clock by which the access rules of subscriptions tell the time. */
+  readonly userFeedClock?: (clock: Clock) => Clock;
+  /** Rewrites the body of each request of the real client. */
+  readonly browserRequest?: (body: string) => string;
   /** Overrides what a gateway's feed knows about placement. */
   readonly feedTopology?: (real: Required<Pick<FeedDeps, 'placementOf'>>) => Partial<FeedDeps>;
   /** Overrides store options, for example to disable a consensus rule. */

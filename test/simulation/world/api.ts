@@ -4,6 +4,7 @@ import { assembleSchemas } from '../../../src/app/assembly/schemas.ts';
 import type { AssembledStore } from '../../../src/app/assembly/store.ts';
 import { AuditLog } from '../../../src/security/audit/audit-log.ts';
 import { formatResult } from '../../../src/api/gateway/graphql-http/result-text.ts';
+import type { DocumentPolicy } from '../../../src/api/graphql/documents/document-admission.ts';
 import { createEngine, type Engine } from '../../../src/api/graphql/engine.ts';
 import { createRequestContext, type Services } from '../../../src/api/graphql/request-context.ts';
 import { rootSource } from '../../../src/base/json/source.ts';
@@ -27,13 +28,18 @@ export interface GraphQLRequest {
   readonly variables: object;
 }
 
+export interface ApiOptions {
+  readonly quota?: object;
+  readonly policy?: DocumentPolicy | undefined;
+}
+
 /** A gateway's GraphQL engine, with the background work of typed models. Responses are what a client would parse. */
 export class Api {
   readonly transports: Transports;
   readonly #services: Services;
   readonly #engine: Engine;
 
-  constructor(world: World, gateway: Gateway) {
+  constructor(world: World, gateway: Gateway, { quota = {}, policy }: ApiOptions = {}) {
     const { process, store } = gateway;
     // Lookups and cascades use the assembled store, so a control must replace that too.
     const assembled = { ...gateway.assembled, store } as AssembledStore;
@@ -42,7 +48,11 @@ export class Api {
       assembleAccess({ assembled, store: withSignedWriteIds(throughShorthands(inner), signer) });
     const access = accessTo(store);
     const guarded = world.options.defects.access?.((inner) => accessTo(inner).store, store);
-    const feed = access.protectFeed(gateway.feed);
+    const clock = world.options.defects.userFeedClock?.(deps.clock);
+    const feedAccess = clock
+      ? assembleAccess({ assembled: { ...assembled, deps: { ...deps, clock } }, store })
+      : access;
+    const feed = feedAccess.protectFeed(gateway.feed);
     const schemas = assembleSchemas(assembled);
     schemas.startFinishing();
     const sources = world.servers.map((server) =>
@@ -56,13 +66,13 @@ export class Api {
         changes: world.options.defects.userFeed?.(feed) ?? feed,
         rules: access.rules,
       },
-      admission: new Admission({ clock: deps.clock, timeouts, quotaOf: () => ({}) }),
+      admission: new Admission({ clock: deps.clock, timeouts, quotaOf: () => quota }),
       audit: new AuditLog({ ...deps, signer, entries: new MemoryLog() }),
       tenants: { getOwnTenant: ({ tenant }) => ({ storedName: tenant }) },
     };
     this.#engine = createEngine(this.#services, defaultLimits, {
       introspection: 'everything',
-      policy: { trusted: 'off' },
+      policy: policy ?? { trusted: 'off' },
       compiled: true,
     });
     this.transports = new Transports(this.#engine, this.#services);

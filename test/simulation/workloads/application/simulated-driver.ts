@@ -1,5 +1,5 @@
 import { server } from '../../checkers/application/history.ts';
-import { Api, type GraphQLRequest } from '../../world/api.ts';
+import { Api, type ApiOptions, type GraphQLRequest } from '../../world/api.ts';
 import { GatewayKilled, type Gateway } from '../../world/gateway.ts';
 import type { World } from '../../world/world.ts';
 import { rootFieldOf } from './documents.ts';
@@ -11,9 +11,11 @@ export const tenant = 't';
 export class SimulatedDriver implements Driver {
   readonly gateways: number;
   readonly #world: World;
+  readonly #options: ApiOptions;
   readonly #apis = new Map<Gateway, Api>();
 
-  constructor(world: World) {
+  constructor(world: World, options: ApiOptions = {}) {
+    this.#options = options;
     this.gateways = world.gateways.length;
     this.#world = world;
     for (const gateway of world.gateways) this.apiOf(gateway);
@@ -73,7 +75,8 @@ export class SimulatedDriver implements Driver {
   }
 
   apiOf(gateway: Gateway): Api {
-    if (!this.#apis.has(gateway)) this.#apis.set(gateway, new Api(this.#world, gateway));
+    if (!this.#apis.has(gateway))
+      this.#apis.set(gateway, new Api(this.#world, gateway, this.#options));
     return this.#apis.get(gateway)!;
   }
 }

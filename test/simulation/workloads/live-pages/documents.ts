@@ -1,5 +1,7 @@
 import { addTypenameToDocument, print } from '@apollo/client/utilities';
 import { parse, type DocumentNode } from 'graphql';
+import type { DocumentPolicy } from '../../../../src/api/graphql/documents/document-admission.ts';
+import { pushSchema } from '../application/documents.ts';
 import { models, type Model } from './schema.ts';
 
 export interface Document {
@@ -89,3 +91,10 @@ function mutationsOf(model: Model) {
 }
 
 export const mutations = Object.fromEntries(models.map((model) => [model, mutationsOf(model)]));
+
+/** Allows only the application's own documents. */
+export function trustOnly(used: readonly Query[], written: readonly Model[]): DocumentPolicy {
+  const writes = ['Board', 'Item', ...written].flatMap((model) => Object.values(mutations[model]!));
+  const texts = [pushSchema, ...[...used, itemCount, ...writes].map(({ text }) => text)];
+  return { trusted: 'required', documents: new Map(texts.map((text) => [text, text])) };
+}

@@ -62,10 +62,10 @@ export class Page {
   }
 
   /** Sends the query straight to a gateway, as the same user. */
-  async compare(driver: Driver, gateway = 0): Promise<Comparison> {
+  async compare(driver: Driver): Promise<Comparison> {
     const { query, variables } = this.#options;
     const { data, errors } = await driver.send({
-      ...{ user: this.browser.user, gateway, document: query.text },
+      ...{ user: this.browser.user, gateway: 0, document: query.text },
       variables: {
         ...variables,
         level: 'QUORUM',
@@ -83,15 +83,17 @@ function comparable(data: unknown): unknown {
   return JSON.parse(JSON.stringify(data ?? null, withoutCursors));
 }
 
-/** Returns the pages that still differ from their fresh queries after `withinMs`. */
+/** Returns the pages that still differ from their fresh queries after `withinMs`, and have no excuse. */
 export async function awaitPages(
   driver: Driver,
   pages: readonly Page[],
   withinMs: number,
+  isExcused: (page: Page) => boolean = () => false,
 ): Promise<string[]> {
   const everyMs = 2_000;
   const settle = async (page: Page): Promise<string[]> => {
     for (let waitedMs = 0; ; waitedMs += everyMs) {
+      if (isExcused(page)) return [];
       const stale = stalePages([await page.compare(driver)]);
       if (stale.length === 0 || waitedMs >= withinMs) return stale;
       await driver.sleep(everyMs);

@@ -50,9 +50,13 @@ export class Records {
   }
 
   /** Sends a write once, as the application's server. */
-  async send({ model, verb, variables }: Write, level: string) {
+  async send(
+    { model, verb, variables }: Write,
+    level: string,
+    gateway = this.#below(this.#driver.gateways),
+  ) {
     const { errors } = await this.#driver.send({
-      ...{ user: server, gateway: this.#below(this.#driver.gateways) },
+      ...{ user: server, gateway },
       ...{ document: mutations[model]![verb].text, variables: { ...variables, level } },
     });
     return errors?.[0];

@@ -1,5 +1,6 @@
 import type { Random } from '../../../../src/base/runtime/random.ts';
 import { server } from '../../checkers/application/history.ts';
+import { countPath } from '../../paths.ts';
 import { AntiEntropy } from '../../world/anti-entropy.ts';
 import { Browser } from '../../world/browser/browser.ts';
 import { Cuts } from '../../world/cuts.ts';
@@ -11,8 +12,8 @@ import { recover } from '../application/scenario.ts';
 import { SimulatedDriver, tenant } from '../application/simulated-driver.ts';
 import { pick } from '../indexes/data.ts';
 import { initialCopies } from '../regions/geography.ts';
-import { queries as allQueries } from './documents.ts';
-import { awaitPages } from './page.ts';
+import { queries as allQueries, trustOnly } from './documents.ts';
+import { awaitPages, type Page } from './page.ts';
 import { Records, timedMs, users } from './records.ts';
 import { models, schemaOf, type Model } from './schema.ts';
 import { Visitor } from './visitor.ts';
@@ -20,8 +21,12 @@ import { Visitor } from './visitor.ts';
 /** Checks that the product does not pass yet. */
 const isOn = (name: string) => process.env['LIVE_PAGES']?.includes(name);
 
-/** The time that a page gets to settle. After a fault, the client may be in its longest backoff. */
-const settleMs = { withoutFaults: 6_000, afterFaults: 30_000 };
+/** After a fault, the client may be in its longest backoff. */
+const reconnectMs = 40_000;
+/** The time in which a live page must catch up, and in which the user must learn that it cannot. */
+const [settleMs, reportMs] = [10_000, 10_000];
+
+const isReported = ({ browser }: Page): boolean => browser.status.state === 'interrupted';
 
 /** The users and the server of one run. It draws a few queries, and writes only the models that those show. */
 export class Site {
@@ -32,17 +37,24 @@ export class Site {
   readonly #visitors: readonly Visitor[];
   readonly #models: readonly Model[];
   readonly #levels: readonly string[];
+  readonly #isQuotaLow: boolean;
   readonly #findings: string[] = [];
 
   constructor(world: World) {
     this.#world = world;
     this.#random = world.randomFor('site');
-    this.#driver = new SimulatedDriver(world);
-    const records = (this.#records = new Records(world, this.#driver));
     const usable = allQueries.filter((query) => isOn('time') || !query.models.includes('Offer'));
     const queries = Array.from({ length: 4 }, () => this.#pick(usable));
     const { regions } = world.options;
     this.#models = queries.flatMap((query) => query.models);
+    const isTrusted = this.#chance(0.3) && isOn('trusted');
+    this.#isQuotaLow = this.#chance(0.1);
+    this.#driver = new SimulatedDriver(world, {
+      policy: isTrusted ? trustOnly(queries, this.#models) : undefined,
+      quota: this.#isQuotaLow ? { userSubscriptions: 2 } : {},
+    });
+    countPath('runs with trusted documents', Number(isTrusted));
+    const records = (this.#records = new Records(world, this.#driver));
     this.#levels = ['ONE', 'QUORUM', ...(regions ? ['LOCAL_QUORUM'] : [])];
     this.#visitors = users.map((user, index) => {
       const browser = new Browser(world, {
@@ -78,12 +90,12 @@ export class Site {
   /** A fault makes the client read again, which would hide a lost event. Some rounds therefore have only delays. */
   async run(): Promise<void> {
     for (const visitor of this.#visitors) visitor.open();
-    if (this.#chance(0.4)) this.#visitors[0]!.openItemCount();
-    for (const [round, hasFaults] of [this.#chance(0.3), true, this.#chance(0.3)].entries()) {
+    if (this.#chance(0.3)) this.#visitors[0]!.openItemCount();
+    for (const [round, hasFaults] of [this.#chance(0.3), true, this.#chance(0.4)].entries()) {
       this.#world.note(`round ${round} starts ${hasFaults ? 'with' : 'without'} faults`);
       if (round === 2 && this.#chance(0.4)) await this.#records.expel('ben', 'red');
-      await this.#work(hasFaults);
-      await this.#settle(hasFaults ? settleMs.afterFaults : settleMs.withoutFaults);
+      await (round === 2 && hasFaults ? this.#obstruct() : this.#work(hasFaults));
+      await this.#settle();
       if (this.#findings.length > 0) break;
     }
     for (const { pages, browser } of this.#visitors) {
@@ -103,7 +115,7 @@ export class Site {
       this.#chance(0.5) && this.#repeat(2, 1_500, () => this.#flipAccess()),
       hasFaults && this.#chance(0.5) && this.#repeat(1, 2_000, () => this.#disconnect()),
       ...this.#visitors.map((visitor) => this.#repeat(3, 1_400, () => visitor.act())),
-      this.#repeat(5, 600, () => void this.#visitors[0]!.click()),
+      this.#clickQuickly(this.#visitors[0]!),
     ]);
     for (const activity of background) activity?.stop();
   }
@@ -129,9 +141,9 @@ export class Site {
     return operator;
   }
 
-  #write(): Promise<unknown> {
+  #write(level = this.#pick(this.#levels), gateway?: number): Promise<unknown> {
     const write = this.#records.draw(this.#pick(['Board', ...this.#models]));
-    return this.#records.send(write, this.#pick(this.#levels));
+    return this.#records.send(write, level, gateway);
   }
 
   async #flipAccess(): Promise<void> {
@@ -143,6 +155,29 @@ export class Site {
     }
   }
 
+  /** On a slow network, every read of the count overlaps a write. */
+  async #clickQuickly(visitor: Visitor): Promise<void> {
+    if (!visitor.seesItemCount) return;
+    visitor.browser.latencyMs = this.#pick([0, 150, 300]);
+    await this.#repeat(12, 700, () => void visitor.click());
+    visitor.browser.latencyMs = 0;
+  }
+
+  /** Keeps the changes from the pages for long. Each page must be current all the same, or its user must be told. */
+  async #obstruct(): Promise<void> {
+    const world = this.#world;
+    world.note('round with an obstacle starts');
+    if (this.#chance(0.3) || !isOn('stall'))
+      for (const { browser } of this.#visitors) browser.block('sockets');
+    else for (const { id } of world.servers) world.network.cut(world.gateways[1]!.name, id);
+    await this.#repeat(6, 100, () => this.#write('ALL', 0));
+    await world.sleep(1_000);
+    const stale = await awaitPages(this.#driver, this.#pages, reportMs, isReported);
+    this.#findings.push(...stale.map((sentence) => `nobody is told that ${sentence}`));
+    countPath('pages reported as not live', this.#pages.filter(isReported).length);
+    for (const { browser } of this.#visitors) browser.block('nothing');
+  }
+
   async #disconnect(): Promise<void> {
     const { browser } = this.#pick(this.#visitors);
     browser.block(this.#pick(['sockets', 'everything']));
@@ -151,7 +186,7 @@ export class Site {
   }
 
   /** Ends the faults, lets the writes reach every replica, and compares the pages. */
-  async #settle(withinMs: number): Promise<void> {
+  async #settle(): Promise<void> {
     const world = this.#world;
     const timersDone = world.sleep(timedMs + world.options.skewMaxMs);
     await recover(world);
@@ -161,8 +196,22 @@ export class Site {
     await this.#repair();
     await timersDone;
     world.note('round has settled');
-    const pages = this.#visitors.flatMap((visitor) => visitor.pages);
-    this.#findings.push(...(await awaitPages(this.#driver, pages, withinMs)));
+    if (!this.#isQuotaLow) await this.#awaitLive();
+    const isExcused = (page: Page) => this.#isQuotaLow && isReported(page);
+    this.#findings.push(...(await awaitPages(this.#driver, this.#pages, settleMs, isExcused)));
+  }
+
+  async #awaitLive(): Promise<void> {
+    for (const { browser } of this.#visitors) {
+      const isLive = () => browser.status.state === 'live';
+      for (let ms = 0; !isLive() && ms < reconnectMs; ms += 500) await this.#world.sleep(500);
+      const { state, error = '' } = browser.status;
+      if (!isLive()) this.#findings.push(`the client of ${browser.user} stays ${state} ${error}`);
+    }
+  }
+
+  get #pages(): Page[] {
+    return this.#visitors.flatMap((visitor) => visitor.pages);
   }
 
   /** A read at ALL spreads the writes that have failed or lost their hints, as anti-entropy would. */

@@ -62,9 +62,12 @@ export class Visitor {
     else void this.#mutate(records.edit(model, id));
   }
 
-  /** Creates, toggles or deletes an item, if the user sees their count. */
+  get seesItemCount(): boolean {
+    return this.#renders.length > 0;
+  }
+
+  /** Creates, toggles or deletes an item. */
   async click(): Promise<void> {
-    if (this.#renders.length === 0) return;
     const atMs = this.#deps.world.schedule.nowMs;
     const write = this.#changeItem();
     this.#edits.push({ atMs, count: [...this.#items.values()].filter((isDone) => !isDone).length });

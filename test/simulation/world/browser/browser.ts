@@ -1,5 +1,9 @@
 import type { ApolloClient } from '@apollo/client';
 import { connect } from '../../../../packages/client/src/connect.ts';
+import {
+  watchLiveStatus,
+  type LiveStatus,
+} from '../../../../packages/client/src/sync/live-status.ts';
 import type { Random } from '../../../../src/base/runtime/random.ts';
 import { countPath } from '../../paths.ts';
 import type { Api } from '../api.ts';
@@ -47,6 +51,10 @@ function browsersOf(world: World): Map<string, Browser> {
 export class Browser {
   readonly user: string;
   readonly client: ApolloClient;
+  /** What the application has been told about its live queries. */
+  status: LiveStatus = { state: 'live' };
+  /** Added to the delay of each message. */
+  latencyMs = 0;
   /** A proxy may block WebSockets alone. */
   #blocked: 'nothing' | 'sockets' | 'everything' = 'nothing';
   readonly #world: World;
@@ -66,6 +74,10 @@ export class Browser {
     this.#random = world.randomFor(host);
     const credential = tokenOf(options.tenant, options.user);
     this.client = connect(`http://${host}/graphql`, { credential });
+    watchLiveStatus(this.client, (status) => {
+      world.note(`browser of ${this.user}: is ${status.state} ${status.error ?? ''}`);
+      this.status = status;
+    });
   }
 
   block(traffic: 'nothing' | 'sockets' | 'everything'): void {
@@ -75,7 +87,8 @@ export class Browser {
   }
 
   async fetch(path: string, init: RequestInit) {
-    const body = this.#withOwnKeyTimes(init.body as string);
+    const { browserRequest = (text) => text } = this.#world.options.defects;
+    const body = browserRequest(this.#withOwnKeyTimes(init.body as string));
     const { gateway, transports, note } = this.#route('request');
     const travel = async (): Promise<void> => {
       await this.#world.sleep(this.#delayMs());
@@ -160,7 +173,7 @@ export class Browser {
 
   #delayMs(): number {
     const isSlow = this.#world.network.weather !== calm && this.#random.next() < 0.2;
-    return 1 + this.#random.next() * (isSlow ? 500 : 20);
+    return this.latencyMs + 1 + this.#random.next() * (isSlow ? 500 : 20);
   }
 
   /** The times in the client's idempotency keys never decrease within a process, so they depend on earlier runs. */
