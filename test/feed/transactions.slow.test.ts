@@ -78,7 +78,7 @@ const feeds = [
     args: ofAda,
     written: ['-leaving', '-removed', 'created=ada', 'entering=ada'],
     initial: ['leaving=ada', 'read=ada', 'removed=ada'],
-    inSnapshot: ['created=ada', 'entering=ada'],
+    inSnapshot: ['-leaving', '-removed', 'created=ada', 'entering=ada'],
     expired: (key) => `-${key}`,
   },
 ];

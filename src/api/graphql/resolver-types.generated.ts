@@ -354,6 +354,7 @@ export type Expectation =
 export type FeedBookmark = {
   readonly __typename?: 'FeedBookmark';
   readonly cursor: Scalars['Cursor']['output'];
+  readonly isStalled: Scalars['Boolean']['output'];
 };
 
 export type FeedGap = {
@@ -2303,6 +2304,7 @@ export type EntryLeftResolvers<ContextType = RequestContext, ParentType extends 
 
 export type FeedBookmarkResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['FeedBookmark'] = ResolversParentTypes['FeedBookmark']> = {
   cursor?: Resolver<ResolversTypes['Cursor'], ParentType, ContextType>;
+  isStalled?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
 };
 

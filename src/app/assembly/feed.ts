@@ -69,6 +69,7 @@ export function openFeed(deps: {
     sessionAfter: (caller, entry) => signSessionForEntry(signer, caller.tenant, entry),
     settings: {
       queueEvents: config.limits.subscriptionQueue,
+      purgeAfterMs: config.repair.tombstones.graceMinutes * 60_000,
       retentionMs: config.changeLogHours * 3_600_000,
     },
   });

@@ -110,6 +110,15 @@ export function unlessLong<Result>(work: () => Result, clock?: SliceClock): Resu
   return result instanceof Pause ? undefined : result;
 }
 
+/** Like `unlessLong`, for the work of `withPauses`, which then waits only for its turn in a slice. */
+export function inTurnUnlessLong<Result>(work: () => Result): Result | undefined {
+  if (!current) return unlessLong(work);
+  const result = tryWork(current, work);
+  if (!(result instanceof Pause)) return result;
+  if (result.computation.chars <= maxCharsPerStep) throw result;
+  return undefined;
+}
+
 /** Like `items.map`, where each call is the work of `withPauses`. */
 export function mapWithPauses<Item, Result>(
   clock: SliceClock,

@@ -2,6 +2,7 @@ import type { Caller, Entry } from '../service/store.ts';
 import type { FeedMemory } from './feed-memory.ts';
 import type { KeyHistory } from './history/past-versions.ts';
 import type { LevelName } from '../metadata/levels.ts';
+import type { Conditions } from '../../replication/indexing/selection.ts';
 
 /** An event for a subscriber, shaped like the schema's `ChangeEvent` union. */
 export type ChangeEvent =
@@ -24,12 +25,19 @@ export type ChangeEvent =
       readonly key: string;
       /** Set only with `reportsSkipped`. The event then says that this state was replaced, and the key may still match. */
       readonly skipped?: Entry;
+      /** Set if the key may never have matched, because the index had only an overflow entry or a cut term for it. */
+      readonly isUncertain?: true;
       /** The ID of the transaction whose write removed the key from the selection. */
       readonly transaction?: string;
       readonly seenMs?: number | undefined;
     }
   /** Sent first when the feed is live, after a snapshot, and periodically while the feed is quiet. */
-  | { readonly __typename: 'FeedBookmark'; readonly cursor: string }
+  | {
+      readonly __typename: 'FeedBookmark';
+      readonly cursor: string;
+      /** Set while too few replicas respond to deliver changes. A bookmark reports the start and the end of that. */
+      readonly isStalled?: true;
+    }
   /** Changes before `cursor` may have been missed, so the client should reread. The subscription continues. */
   | { readonly __typename: 'FeedGap'; readonly cursor: string; readonly reason: string };
 
@@ -54,6 +62,8 @@ export interface ChangesArguments {
   readonly fromValue?: string | null | undefined;
   /** Like `to`, for a bound of any type, as JSON text. */
   readonly toValue?: string | null | undefined;
+  /** With `index`, in place of its other conditions: at least one range, of which a match is in any. */
+  readonly ranges?: readonly Conditions[] | undefined;
   /** With `index`: selects only the keys with this prefix. */
   readonly keyPrefix?: string | null | undefined;
   /** Resumes after an event of a subscription to the same keys. The cursor works at any gateway. */

@@ -11,7 +11,7 @@ import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import type { HolderDeps } from './keyspaces/holders.ts';
 import type { FollowerLimits } from './keyspaces/keyspace-follower.ts';
-import type { LiveQueryLimits } from './live/contract.ts';
+import type { LiveQueryLimits } from './query/live-query.ts';
 import type { SubscriptionLimits } from './subscription/contract.ts';
 
 export interface FeedDeps extends HolderDeps {
@@ -60,6 +60,8 @@ export interface FeedSettings extends SubscriptionLimits, FollowerLimits, LiveQu
   readonly maxChars: number;
   /** The memory for the queues, snapshots and caches of all subscriptions. */
   readonly memoryBytes: number;
+  /** How long a tombstone is kept at least. */
+  readonly purgeAfterMs: number;
   /** Catch-up reads that may wait per gateway. Beyond that, a subscription ends with OVERLOADED. */
   readonly maxQueuedCatchUps: number;
 }
@@ -77,15 +79,15 @@ export const feedDefaults: FeedSettings = {
   warmUpWindowMs: 15_000,
   warmUpTimeoutMs: 2_000,
   retentionMs: 24 * 3_600_000,
+  purgeAfterMs: 24 * 3_600_000,
   skewMs: 60_000,
   maxKeys: 10_000,
   maxChars: 16_000_000,
   memoryBytes: heapShareBytes(),
-  maxSeedKeys: 5_000,
+  maxScannedKeys: 5_000,
   maxStaleMs: 300_000,
   confirmMs: 1_000,
   maxCatchUpRows: 20_000,
-  maxCatchUpKeys: 1_000,
   // Enough for 10,000 subscriptions to switch to a restored keyspace on three replicas together.
   maxQueuedCatchUps: 30_000,
 };

@@ -106,7 +106,7 @@ async function start({ subscription }: Generation, readyMs: number): Promise<voi
   });
 }
 
-/** Another gateway may have just created the index. `find` reloads the directory before it rejects an index. */
+/** Another gateway may have just created or built the index. `find` reloads the directory before it rejects an index. */
 async function requireIndexedKeyspace(
   deps: Pick<FeedDeps, 'store'>,
   caller: Caller,
@@ -116,9 +116,9 @@ async function requireIndexedKeyspace(
   const cached = await requireKeyspace(deps, caller, args.keyspace);
   if (typeof index !== 'string') return cached;
   const known = findIndex(cached, index);
-  if (known && !known.failure) return cached;
+  if (known?.isReady && !known.failure) return cached;
   const level = readLevelOf(feedLevelOf(cached, args));
-  const probe = { keyspace: cached.name, index, keyPrefix: args.keyPrefix ?? undefined, first: 0 };
+  const probe = { keyspace: cached.name, index, keyPrefix: args.keyPrefix ?? undefined, first: 1 };
   await deps.store.find(caller, probe, { level }, { bypassesCache: true });
   return requireKeyspace(deps, caller, args.keyspace);
 }

@@ -19,15 +19,15 @@ export interface Selector extends KeyRange {
   readonly key: string | undefined;
   /** Set only for a list of keys. They are sorted and distinct, and the range spans them. */
   readonly keys?: readonly string[];
-  /** Set only for a live query. */
-  readonly selection?: Selection;
+  /** Set only for a live query: at least one part of one index. */
+  readonly selections?: readonly Selection[];
 }
 
 export const maxListedKeys = 500;
 
 /**
  * Throws BAD_USER_INPUT if the arguments are invalid or select keys in more than one way. It does not look up the
- * index of a live query, so the result has no `selection`.
+ * index of a live query, so the result has no `selections`.
  */
 export function parseSelector(
   keyspace: { tenant: string; storageName: string },
@@ -58,10 +58,18 @@ export function parseConditions(args: ChangesArguments): QueryConditions {
   };
 }
 
+/** Returns the conditions of each range of a live query. */
+export function parseRanges(args: ChangesArguments): readonly QueryConditions[] {
+  const conditions = parseConditions(args);
+  return (
+    args.ranges?.map((range) => ({ keyPrefix: conditions.keyPrefix, ...range })) ?? [conditions]
+  );
+}
+
 /** Like `select`, with errors that name the arguments of `changes`. */
-export function parseSelection(index: IndexDefinition, args: ChangesArguments): Selection {
+export function parseSelections(index: IndexDefinition, args: ChangesArguments): Selection[] {
   try {
-    return select(index, parseConditions(args));
+    return parseRanges(args).map((conditions) => select(index, conditions));
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     const nameOf = (name: unknown): string =>
@@ -145,10 +153,10 @@ export function matchesKey(selector: Selector, key: string): boolean {
 
 /** Returns the values that a cursor's signature covers, which tie it to one tenant, keyspace and selection. */
 export function cursorBinding(selector: Selector): readonly string[] {
-  const { tenant, storageName, from, to, keys, selection } = selector;
+  const { tenant, storageName, from, to, keys, selections } = selector;
   if (keys) return [tenant, storageName, digestOfKeys(keys), 'keys'];
-  if (selection)
-    return [tenant, storageName, describe(selection), 'index', ...(from ? [from] : [])];
+  if (selections)
+    return [tenant, storageName, describeAll(selections), 'index', ...(from ? [from] : [])];
   return [tenant, storageName, from, to === undefined ? 'open' : `to ${to}`];
 }
 
@@ -156,6 +164,11 @@ export function cursorBinding(selector: Selector): readonly string[] {
 const digestOfKeys = memoize((keys: readonly string[]) =>
   hash('sha256', JSON.stringify(keys), 'base64url'),
 );
+
+const describeAll = memoize((selections: readonly Selection[]): string => {
+  const texts = selections.map(describe);
+  return texts.length === 1 ? texts.join() : digestOfKeys(texts);
+});
 
 /** Omits the index's ID, so that the cursor is recognized after a restore, which may assign another. */
 function describe({ index, from, to }: Selection): string {

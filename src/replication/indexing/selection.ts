@@ -126,6 +126,16 @@ export function positionIn(
   return lowest === undefined ? undefined : positionOf(cutTerm(index, lowest), key);
 }
 
+/** Returns whether any of the selections has one of the values (JSON texts). */
+export function selectsAny(selections: readonly Selection[], values: readonly string[]): boolean {
+  return values.map(parseValue).some((value) =>
+    selections.some((selection) => {
+      const { exact = selection } = selection;
+      return candidateTerms(selection, value, exact).some((term) => contains(exact, term));
+    }),
+  );
+}
+
 /** Returns uncut terms of a value of any size. They include the lowest one from `from` on. */
 function candidateTerms(
   { index, wordStart }: Selection,

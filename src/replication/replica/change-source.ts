@@ -57,6 +57,8 @@ export interface Change {
    * infer this, because a prepare may share its round with a write, or be the first that the replica sees of one.
    */
   readonly isLock?: true;
+  /** The index terms that the write removed, and any overflow terms that the key had. Only `read` returns them. */
+  readonly removedTerms?: readonly string[];
   /** The reader's position after this change. */
   readonly position: ChangePosition;
 }

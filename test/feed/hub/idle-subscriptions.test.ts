@@ -88,6 +88,7 @@ async function costBeside(idle: number): Promise<object> {
       onJoined: () => undefined,
       deliver: () => undefined,
       onGap: () => undefined,
+      onTailLost() {},
       get selector() {
         touched += 1;
         return selector;
@@ -136,6 +137,7 @@ async function following(key: string) {
     onJoined: () => undefined,
     deliver: (_, change) => void delivered.push(change.key),
     onGap: () => undefined,
+    onTailLost() {},
   });
   await pass(clock, 10);
   const [cell] = chain('r', ['v']);

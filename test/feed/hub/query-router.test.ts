@@ -16,7 +16,7 @@ function routerWith(values) {
       tenant: 't',
       storageName: 'k',
       from: '',
-      selection,
+      selections: [selection],
       merges: false,
     });
   });
@@ -31,7 +31,7 @@ test('a change reaches the queries that select its term or follow its key, once 
   y.follow('a');
   expect([route('a', cellOf('x')), route('b', cellOf('x'))]).toEqual([['x', 'y'], ['x']]);
   y.unfollow('a');
-  z.followAll();
+  z.follow('a');
   expect(route('a', cellOf('other'))).toEqual(['x', 'z']);
   x.close();
   z.close();
@@ -45,7 +45,7 @@ test('routing a change reads the bounds of few of 10,000 queries', () => {
     const bounds = select(index, { equal: [`"user${n}"`] });
     const selection = new Proxy(bounds, { get: (target, name) => (touched.add(n), target[name]) });
     router
-      .open(n, { tenant: 't', storageName: 'k', from: '', selection, merges: false })
+      .open(n, { tenant: 't', storageName: 'k', from: '', selections: [selection], merges: false })
       .follow(`key${n}`);
   }
   expect(touched.size).toBe(10_000);

@@ -241,6 +241,8 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
       await put(`${mine}1`);
       await edit(world, (ranges) => moveTo(ranges, '', point));
       await finish(world);
+      // While moved keys are being cleared, the live query's read could miss a state that its client has.
+      await here.assembled.cluster.refresh();
       const resumed = await subscribe(here, mine, cursors);
       await world.sleep(3_000);
       const expected = consistency === 'ONE' ? `${mine}1` : gap;

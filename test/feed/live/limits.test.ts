@@ -1,10 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { emptyCell } from '../../../src/replication/causality/cell.ts';
 import { StoreError } from '../../../src/base/errors.ts';
-import { QueryRouter } from '../../../src/data/feed/hub/query-router.ts';
-import { select } from '../../../src/replication/indexing/selection.ts';
 import { caller } from '../simulated.ts';
-import { byOwner, ofAda, put, watch, withIndex } from './support.ts';
+import { ofAda, put, watch, withIndex } from './support.ts';
 
 const [ada, bob] = [{ owner: 'ada' }, { owner: 'bob' }];
 
@@ -14,8 +11,8 @@ function interceptFind({ store }, before) {
   store.find = async (...args) => (await before(args[1], args[2]), find(...args));
 }
 
-describe('past the limit on seeded keys', () => {
-  const settings = { maxSeedKeys: 2, maxStaleMs: 10_000 };
+describe('past the limit on scanned keys', () => {
+  const settings = { maxScannedKeys: 2, maxStaleMs: 10_000 };
   const putKeys = async (gateway, level = 'ALL') => {
     for (const key of ['a', 'b', 'c']) await put(gateway, key, ada, { level });
   };
@@ -68,7 +65,7 @@ describe('past the limit on seeded keys', () => {
   );
 });
 
-test('a key that expires during the seed leaves after the opening bookmark', () =>
+test('a key that expires during the scan leaves after the opening bookmark', () =>
   withIndex(async ({ world, here }) => {
     await put(here, 'a', ada, { ttlSeconds: 2 });
     await put(here, 'b', ada);
@@ -82,19 +79,20 @@ test('a key that expires during the seed leaves after the opening bookmark', () 
     expect((await events.next()).value).toMatchObject({ __typename: 'EntryLeft', key: 'a' });
   }));
 
-test('a seed that keeps timing out causes no gap until it can succeed', () =>
-  withIndex(async ({ world, here }) => {
-    let isSlow = true;
-    interceptFind(here, ({ first }, { level }) => {
-      if (isSlow && first > 1 && level === 'ALL') throw new StoreError('READ_TIMEOUT', 'Slow.');
-    });
-    const { log } = await watch(here, {});
-    await world.sleep(5_000);
-    expect(log).toEqual([]);
-    isSlow = false;
-    await world.sleep(5_000);
-    expect(log).toEqual(['gap']);
-  }));
+test('a gap follows if the scan fails, and only until it succeeds', () =>
+  withIndex(
+    async ({ world, here }) => {
+      let isSlow = true;
+      interceptFind(here, () => {
+        if (isSlow) throw new StoreError('READ_TIMEOUT', 'Slow.');
+      });
+      const { log } = await watch(here, {});
+      isSlow = false;
+      await world.sleep(25_000);
+      expect(log).toEqual(['gap']);
+    },
+    { settings: { maxStaleMs: 10_000 } },
+  ));
 
 test('reads of unconfirmed keys back off while a replica is down', () =>
   withIndex(async ({ world, here, there }) => {
@@ -110,19 +108,3 @@ test('reads of unconfirmed keys back off while a replica is down', () =>
     await world.sleep(10_000);
     expect(log).toEqual(['+a']);
   }));
-
-test('a closed route follows nothing, even if its member has opened another', () => {
-  const router = new QueryRouter({ nowMs: () => 0 });
-  const selection = select({ id: '1', ...byOwner }, { equal: ['"ada"'] });
-  const query = { tenant: 't', storageName: 'k', selection, merges: false };
-  const change = { tenant: 't', storageName: 'k', key: 'a', cell: emptyCell };
-  router.open('other', query);
-  const closed = router.open('member', query);
-  closed.close();
-  closed.followAll();
-  const reopened = router.open('member', query);
-  closed.follow('a');
-  expect([...router.route('r0', change)]).toEqual([]);
-  reopened.follow('a');
-  expect([...router.route('r0', change)]).toEqual(['member']);
-});

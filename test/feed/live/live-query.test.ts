@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { StoreError } from '../../../src/base/errors.ts';
-import { LiveQuery } from '../../../src/data/feed/live/live-query.ts';
+import { LiveQuery } from '../../../src/data/feed/query/live-query.ts';
 import { caller } from '../simulated.ts';
 import {
   byOwner,
@@ -138,7 +138,7 @@ test('a resumed client learns of a key that expired and was deleted before a rep
       await world.sleep(500);
       await remove(here, 'a');
       await world.sleep(settleMs);
-      expect(log).toEqual(['gap']);
+      expect(log).toEqual(['-a']);
     },
     { retireEveryMs: 0 },
   ));
@@ -191,7 +191,7 @@ test('each level waits for its number of replicas, for entering and for leaving'
     expect(watched.map(({ entries }) => entries.get('new').confirmedBy)).toEqual([1, 2, 3]);
   }));
 
-test('a query at ONE starts without a quorum, and sends a gap once it knows its keys', () =>
+test('a query at ONE starts without a quorum, and still reports departures', () =>
   withIndex(async ({ world, here }) => {
     await put(here, 'old', ada);
     for (const server of world.servers.slice(1)) server.crash();
@@ -202,13 +202,13 @@ test('a query at ONE starts without a quorum, and sends a gap once it knows its 
     expect(take()).toEqual(['-old']);
     world.stopFaults();
     await world.sleep(20_000);
-    expect(take()).toContain('gap');
+    expect(take()).toEqual([]);
     await put(here, 'other', bob);
     await world.sleep(settleMs);
     expect(take()).toEqual([]);
   }));
 
-test('a query at ONE sends a gap when a replica that its client may read from returns', () =>
+test('a query at ONE reports a key that its client may have read from a stale replica', () =>
   withIndex(async ({ world, here }) => {
     await put(here, 'a', ada);
     world.servers[2].crash();
@@ -218,7 +218,9 @@ test('a query at ONE sends a gap when a replica that its client may read from re
     expect(log).toEqual([]);
     world.stopFaults();
     await world.sleep(10_000);
-    expect(log.at(-1)).toBe('gap');
+    await here.store.get(caller, { keyspace: 'k', key: 'a' }, { level: 'ALL' });
+    await world.sleep(settleMs);
+    expect(log).toEqual(['-a']);
   }));
 
 test('a wiped replica causes a gap, after which keys still leave', () =>
@@ -240,7 +242,7 @@ test('a write visits only the queries that it concerns', () =>
     const queries = Array.from({ length: 50 }, (_, n) => watch(here, { equal: [`"user${n}"`] }));
     await Promise.all(queries);
     await world.sleep(settleMs);
-    const deliver = jest.spyOn(LiveQuery.prototype, 'deliver');
+    const deliver = jest.spyOn(LiveQuery.prototype, 'report');
     const visitedBy = async (key, owner) => {
       deliver.mockClear();
       await put(here, key, { owner });
@@ -351,7 +353,7 @@ describe('resuming', () => {
     );
   });
 
-  test('ends with a gap if too many keys changed', () =>
+  test('ends with a gap if too much has changed', () =>
     withIndex(
       async (cluster) => {
         const { log } = await resumeAfter(cluster, async () => {
@@ -360,7 +362,7 @@ describe('resuming', () => {
         expect(log.at(-1)).toBe('gap');
         expect(log.length).toBeLessThan(6);
       },
-      { settings: { maxCatchUpKeys: 3 } },
+      { settings: { maxCatchUpRows: 3 } },
     ));
 
   test('rejects the cursor of another selection', () =>
@@ -375,7 +377,7 @@ describe('resuming', () => {
 });
 
 test.each([
-  ['the seed', { maxSeedKeys: 3 }, false],
+  ['the scan', { maxScannedKeys: 3 }, false],
   ['a snapshot', { maxKeys: 3 }, true],
 ])('past the limit on keys in %s, every key still leaves', (_name, settings, snapshot) =>
   withIndex(
@@ -385,7 +387,10 @@ test.each([
       const { take } = await watch(here, { snapshot });
       await world.sleep(settleMs);
       take();
-      for (const key of keys) await put(here, key, bob);
+      for (const key of keys) {
+        await put(here, key, bob);
+        await world.sleep(settleMs);
+      }
       await world.sleep(settleMs);
       expect([...new Set(take())].sort()).toEqual(keys.map((key) => `-${key}`));
     },
@@ -393,7 +398,7 @@ test.each([
   ),
 );
 
-test('a slow client gets a gap after the queued events, and then the changes again', () =>
+test('a slow client gets a gap instead of the queued events, and then the changes again', () =>
   withIndex(
     async ({ world, here }) => {
       const events = await here.feed.subscribe(caller, ofAda);
@@ -404,7 +409,7 @@ test('a slow client gets a gap after the queued events, and then the changes aga
       await remove(here, 'key7');
       let event;
       do event = (await events.next()).value;
-      while (event.__typename === 'FeedBookmark');
+      while (event.__typename !== 'EntryLeft');
       expect(event).toMatchObject({ __typename: 'EntryLeft', key: 'key7' });
     },
     { settings: { queueEvents: 4 } },
@@ -472,6 +477,11 @@ describe('the index', () => {
 
   test.each([{}, { snapshot: true }])('must be built: %o', (args) =>
     withIndex(async ({ here }) => {
+      const { directory } = here.assembled;
+      await directory.changeCatalog(await directory.reload('t', 'k'), ({ version, indexes }) => ({
+        version,
+        indexes: [{ ...indexes[0], isReady: false }],
+      }));
       here.store.find = () => Promise.reject(new StoreError('INDEX_BUILDING', 'Not built yet.'));
       await expect(watch(here, args)).rejects.toMatchObject({ code: 'INDEX_BUILDING' });
       expect(here.feed.hub.subscriptionCount).toBe(0);

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { runSeed } from '../../support/seed.ts';
 import { runModel } from './model.ts';
+import { interceptReads } from './support.ts';
 
 const seeds = (count, first) => Array.from({ length: count }, (_, n) => first + n);
 
@@ -11,47 +12,19 @@ test.each(seeds(20, runSeed))(
   },
 );
 
-/** Replaces methods of every live query's route. */
-const withRoutes = (overrides) => ({
-  feed(feed) {
-    const { queries } = feed.hub;
-    const open = queries.open.bind(queries);
-    queries.open = (...args) => ({ ...open(...args), ...overrides });
-    return feed;
-  },
-});
-
-/** Changes the result of the finds that seed a live query, which ask for larger pages than the clients do. */
-const withSeeds = (change) => ({
-  store({ store }) {
-    const find = store.find.bind(store);
-    store.find = async (caller, args, options) => {
-      const page = await find(caller, args, options);
-      return args.first === 500 ? change(page) : page;
-    };
-    return store;
-  },
-});
-
-const withoutCatchUp = {
-  log: (source) => ({
-    ...source,
-    async open(events) {
-      const session = await source.open(events);
-      const read = session.read.bind(session);
-      session.read = async (position, filter) => {
-        const page = await read(position, filter);
-        return filter.until === undefined ? page : { ...page, changes: [] };
-      };
-      return session;
-    },
+const withChanges = (change) => ({
+  log: interceptReads(async (read, { filter }) => {
+    const page = await read();
+    return page.changes ? { ...page, changes: change(page.changes, filter) } : page;
   }),
-};
+});
 
 test.each([
-  ['routing by term only', withRoutes({ follow() {} })],
-  ['an empty seed', withSeeds((page) => ({ ...page, edges: [] }))],
-  ['no catch-up', withoutCatchUp],
+  [
+    'a log without removed terms',
+    withChanges((all) => all.map((one) => ({ ...one, removedTerms: [] }))),
+  ],
+  ['no catch-up', withChanges((all, { until }) => (until === undefined ? all : []))],
 ])('the model catches %s', async (_name, defects) => {
   let differences = [];
   for (let seed = 1; seed <= 20 && differences.length === 0; seed++)

@@ -12,7 +12,7 @@ const keyspaces = [
   { conflicts: 'LAST_WRITE_WINS' },
   { replication: 'LEADER' },
 ];
-const tightLimits = { maxKeys: 4, maxCatchUpKeys: 4, queueEvents: 6, maxStaleMs: 4_000 };
+const tightLimits = { maxKeys: 4, maxCatchUpRows: 12, queueEvents: 6, maxStaleMs: 4_000 };
 const faults = { crash: 3, freeze: 1, isolate: 1, oneWay: 2, everyMs: 900, lastMs: 2_000 };
 const index = { name: 'byOwner', fields: ['/owner', '/due/*'] };
 const [keyCount, activeMs] = [16, 6_000];
@@ -24,7 +24,7 @@ const [keyCount, activeMs] = [16, 6_000];
 export async function runModel(seed, defects = {}) {
   const keyspace = keyspaces[seed % 4];
   const isMoving = seed % 5 === 0;
-  const limits = { ...tightLimits, ...(seed % 9 === 6 ? {} : { maxSeedKeys: 3 }) };
+  const limits = { ...tightLimits, ...(seed % 9 === 6 ? {} : { maxScannedKeys: 3 }) };
   const settings = { bookmarkMs: 2_000, pollMs: 500, ...(seed % 3 === 0 ? limits : {}) };
   const moving = isMoving ? { replicas: 4, initialMembers: 3 } : {};
   const weather = { ...defaultSetting.weather, loss: 0.01, tail: 0.1 };

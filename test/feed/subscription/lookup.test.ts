@@ -32,7 +32,11 @@ test.each([
     return row.exists;
   };
   const read = async () => ({ cell: row.hasReport ? reported : emptyCell, isComplete: true });
-  const lookup = detectingErasure(read, { ...row, stillExists }, { conflicts: 'SIBLINGS' });
+  const lookup = detectingErasure(
+    read,
+    { ...row, trustsQuorum: row.staysLocal, stillExists, purgedUpToUs: () => 0 },
+    { conflicts: 'SIBLINGS' },
+  );
   const { isComplete } = await lookup('key', reported);
   expect(row).toMatchObject({ isComplete, asked });
 });

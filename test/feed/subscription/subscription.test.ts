@@ -35,6 +35,7 @@ async function subscribed(need: number, options = {}) {
     seen,
     bookmarks: { schedule: () => undefined },
     epoch: () => 0,
+    reachesEnough: () => true,
     limits: { queueEvents: 10, queueChars: 10_000, warmUpWindowMs: 5000, retentionMs: 5000 },
     toEvent: (events) => events,
     lookup: () => Promise.reject(new Error('no quorum')),

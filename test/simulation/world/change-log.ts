@@ -105,7 +105,8 @@ class MemoryChangeSession implements ChangeSession {
           seq > after &&
           (args.ranges.some((range) => isWithin(range, ref)) || matchesFilter(args.keyFilter, ref)),
       );
-      const logged = rows.slice(0, pageRows).map(({ ref, cell, seq, expired, isLock }): Change => {
+      const logged = rows.slice(0, pageRows).map((row): Change => {
+        const { ref, cell, seq, expired, isLock, removedTerms } = row;
         const at = { incarnation: now.incarnation, seen: position.seen, window: { until, seq } };
         return {
           ...ref,
@@ -113,6 +114,7 @@ class MemoryChangeSession implements ChangeSession {
           position: at,
           ...(expired && { expired }),
           ...(isLock && { isLock }),
+          ...(removedTerms && { removedTerms }),
         };
       });
       const changes = logged.filter((change) => args.wanted?.(change) ?? true);

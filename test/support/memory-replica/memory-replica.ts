@@ -66,6 +66,7 @@ import {
   type MemoryChange,
   type MemorySnapshot,
   type MemoryRow,
+  removedBy,
 } from './memory-rows.ts';
 import type { ReplicaIdentity } from '../../../src/replication/replica/identity.ts';
 import type {
@@ -477,7 +478,8 @@ export class MemoryReplica implements Replica {
     const isLock = before !== undefined && isLockChange(before.cell, row.cell);
     const isRelisted = isLock && (before.isRetired === true || before.isRelisted === true);
     this.#rows.set(refName(row.ref), { ...row, emptied: before?.emptied ?? 0, isRelisted });
-    this.changes.push({ ref: row.ref, cell: toLogged(row.cell), ...(isLock && { isLock }) });
+    const marks = { ...removedBy(row, before), ...(isLock && { isLock }) };
+    this.changes.push({ ref: row.ref, cell: toLogged(row.cell), ...marks });
     this.identityStore.recordCommit();
   }
 

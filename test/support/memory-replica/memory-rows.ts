@@ -46,6 +46,7 @@ export interface MemoryChange {
   /** True if the entry reports an expiry instead of a write. */
   readonly expired?: true;
   readonly isLock?: true;
+  readonly removedTerms?: readonly string[];
 }
 
 /** A copy of a replica's on-disk state. */
@@ -62,6 +63,14 @@ export function toLogged(cell: Cell): Cell {
   const canHide = (record: OutcomeRecord) =>
     record.settlement?.stage === 'fenced' || attemptsOf(record).length > 1;
   return !outcomes || outcomes.values().some(canHide) ? cell : rest;
+}
+
+/** Matches the trigger `quorate_index_update`. */
+export function removedBy(row: MemoryRow, before?: MemoryRow): Pick<MemoryChange, 'removedTerms'> {
+  const kept = new Set(row.terms);
+  const isRemoved = (term: string) => !kept.has(term) || /^[^:]*!(TOO|INVALID)/.test(term);
+  const removedTerms = before?.terms?.filter(isRemoved);
+  return removedTerms?.length ? { removedTerms } : {};
 }
 
 /** Returns the logged cells of one key, oldest first. */

@@ -14,7 +14,7 @@ const transactionId = sourceOnly(
  */
 export const subscriptionResolvers: Pick<
   Resolvers,
-  'Subscription' | 'ChangeEvent' | 'EntryChanged' | 'EntryLeft'
+  'Subscription' | 'ChangeEvent' | 'EntryChanged' | 'EntryLeft' | 'FeedBookmark'
 > = {
   Subscription: {
     changes: {
@@ -52,4 +52,5 @@ export const subscriptionResolvers: Pick<
   ChangeEvent: { __resolveType: (event) => (event as { __typename: 'FeedGap' }).__typename },
   EntryChanged: { transactionId },
   EntryLeft: { transactionId },
+  FeedBookmark: { isStalled: (event: { isStalled?: boolean }) => event.isStalled === true },
 };

@@ -304,6 +304,10 @@ export class SeenKeys {
     return confirmed !== undefined && this.#subsumes(confirmed, cell);
   }
 
+  replaces(later: Cell, earlier: Cell): boolean {
+    return this.#subsumes(later, earlier) && !this.#subsumes(earlier, later);
+  }
+
   /** Returns whether a report of the key still waits for confirmation. */
   hasPending(key: string): boolean {
     return (this.#records.get(key)?.pending.length ?? 0) > 0;

@@ -332,10 +332,13 @@ export class Hub {
   #onTailLost(replica: string): void {
     this.#order.stopWaitingFor(replica);
     void this.#drain();
-    for (const member of this.#members.values()) member.onTailChange();
+    for (const { onTailChange, readsAtAttach, subscriber } of this.#members.values()) {
+      onTailChange();
+      if (readsAtAttach.has(replica)) subscriber.onTailLost();
+    }
   }
 
-  /** Returns a promise while a change waits for its merge. The tails then wait too, which must not count as slow. */
+  /** Returns a promise while a change waits for its turn to be merged. The tails then wait too, which must not count as slow. */
   #drain(): Promise<void> | undefined {
     const { clock, log, holdMs = defaultHoldMs } = this.#options;
     const order = this.#order;

@@ -2,7 +2,7 @@ import { join, type Cell } from '../../../replication/causality/cell.ts';
 import { termsOfCell } from '../../../replication/indexing/cell-terms.ts';
 import type { IndexCatalog, IndexDefinition } from '../../../replication/indexing/definition.ts';
 import { contains, type Selection } from '../../../replication/indexing/selection.ts';
-import { allTermsOf } from '../../../replication/indexing/terms.ts';
+import { allTermsOf, isOverflowTerm } from '../../../replication/indexing/terms.ts';
 import { refName } from '../../../replication/replica/cell-ref.ts';
 import type { Change, KeyRange } from '../../../replication/replica/change-source.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -11,21 +11,31 @@ import { withoutIntent } from '../../../replication/transactions/lock-changes.ts
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import { RangeIndex } from '../../../replication/placement/range-index.ts';
 import { RecentReports, type Reports } from './recent-reports.ts';
+import { inTurnUnlessLong } from '../../../base/runtime/pauses.ts';
 
 export interface RoutedQuery extends KeyRange {
-  readonly selection: Selection;
+  /** At least one, all of the same index. */
+  readonly selections: readonly Selection[];
   /** True in a MERGE keyspace. */
   readonly merges: boolean;
 }
 
-/** One live query's registration. It receives the changes that have a selected term, and those of the keys it follows. */
+/**
+ * How a change concerns a live query:
+ *
+ * - LISTED: the replica's cell has a selected term, whatever its expiry. A prepared value does not count.
+ * - JOINED: only its merge with the other replicas' cells has one.
+ * - REMOVED: the replica's previous cell had one.
+ * - OVERFLOWED: that cell had an overflow entry, which may have stood for one.
+ */
+export type Concern = 'LISTED' | 'JOINED' | 'REMOVED' | 'OVERFLOWED' | 'NONE';
+
+/** One live query's registration. It receives the changes that concern it, and those of the keys it follows. */
 export interface Route {
   follow(key: string): void;
   unfollow(key: string): void;
-  /** Follows every key of the query's range, until `close`. */
-  followAll(): void;
-  /** Returns whether the change has a selected term, whatever its expiry. A prepared value does not count. */
-  matches(change: Change): boolean;
+  /** It can pause for a merge. */
+  concernOf(change: Change): Concern;
   recentReports(change: Change): Reports;
   /** Returns whether a later change to the key may be missing from `recentReports`. */
   isLate(change: Change): boolean;
@@ -48,8 +58,8 @@ export class QueryRouter<T> {
     this.#clock = clock;
   }
 
-  /** A member can have one open route. A closed route ignores calls, so it cannot affect the member's next one. */
-  open(member: T, { tenant, storageName, from, to, selection, merges }: RoutedQuery): Route {
+  /** A member can have one route. */
+  open(member: T, { tenant, storageName, from, to, selections, merges }: RoutedQuery): Route {
     const keyspace = refName({ tenant, storageName, key: '' });
     const name = refName({ tenant, storageName, key: from });
     const queries = this.#groups.get(name) ?? new QueryGroup<T>(merges, this.#horizonUs());
@@ -57,20 +67,19 @@ export class QueryRouter<T> {
     this.#groups.set(name, queries);
     this.#keyspaces.set(keyspace, groups);
     groups.add(queries, { from, to });
-    queries.add(member, selection);
+    queries.add(member, selections);
     let open: QueryGroup<T> | undefined = queries;
     return {
       follow: (key) => open?.follow(member, key),
       unfollow: (key) => open?.unfollow(member, key),
-      followAll: () => open?.followAll(member),
-      matches: (change) => queries.termsOf(change).some((term) => contains(selection, term)),
+      concernOf: (change) => queries.concernOf(change, selections),
       recentReports: (change) => this.#recent.get(change),
       isLate: ({ cell }) =>
         newestTimeUs(cell) <= Math.max(queries.horizonUs, this.#recent.horizonUs),
       close: () => {
         if (!open) return;
         open = undefined;
-        queries.remove(member, selection);
+        queries.remove(member);
         if (!queries.isEmpty) return;
         this.#groups.delete(name);
         groups.delete(queries);
@@ -101,18 +110,29 @@ export class QueryRouter<T> {
   }
 }
 
+interface TermRange<T> {
+  readonly member: T;
+  readonly selection: Selection;
+}
+
+interface Terms {
+  readonly own: readonly string[];
+  /** A merged document can match although no replica's copy does. */
+  readonly joined: readonly string[];
+}
+
 /** The live queries of one keyspace that have the same key prefix. */
 class QueryGroup<T> {
   /** Changes to the group's keys that were written up to this time (µs since 1970) may not have been routed. */
   horizonUs: number;
-  readonly #byTerm = new RangeIndex<T>();
+  readonly #byTerm = new RangeIndex<TermRange<T>>();
   readonly #byKey = new Map<string, Set<T>>();
-  readonly #keysOf = new Map<T, Set<string>>();
-  readonly #followingAll = new Set<T>();
+  readonly #members = new Map<T, { ranges: readonly TermRange<T>[]; keys: Set<string> }>();
   readonly #indexes = new Map<string, { readonly index: IndexDefinition; queries: number }>();
   /** Lists only the indexes that have queries. */
   #catalog: IndexCatalog;
-  #lastRouted: { readonly change: Change; readonly terms: readonly string[] } | undefined;
+  /** Computes a routed change's terms once for all members. */
+  readonly #routed = new WeakMap<Change, () => Terms>();
 
   constructor(merges: boolean, horizonUs: number) {
     this.horizonUs = horizonUs;
@@ -123,61 +143,73 @@ class QueryGroup<T> {
     return this.#byTerm.size === 0;
   }
 
-  add(member: T, selection: Selection): void {
-    this.#byTerm.add(member, selection);
-    this.#keysOf.set(member, new Set());
-    this.#count(selection.index, 1);
+  add(member: T, selections: readonly Selection[]): void {
+    const ranges = selections.map((selection) => ({ member, selection }));
+    this.#members.set(member, { ranges, keys: new Set() });
+    for (const range of ranges) {
+      this.#byTerm.add(range, range.selection);
+      this.#count(range.selection.index, 1);
+    }
   }
 
-  remove(member: T, selection: Selection): void {
-    this.#byTerm.delete(member);
-    this.#unfollowKeys(member);
-    this.#followingAll.delete(member);
-    this.#count(selection.index, -1);
+  remove(member: T): void {
+    const { ranges = [], keys = [] } = this.#members.get(member) ?? {};
+    for (const key of keys) this.unfollow(member, key);
+    for (const range of ranges) {
+      this.#byTerm.delete(range);
+      this.#count(range.selection.index, -1);
+    }
+    this.#members.delete(member);
   }
 
   follow(member: T, key: string): void {
-    if (!this.#keysOf.get(member)?.add(key)) return;
+    if (!this.#members.get(member)?.keys.add(key)) return;
     this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<T>()).add(member));
   }
 
   unfollow(member: T, key: string): void {
-    this.#keysOf.get(member)?.delete(key);
+    this.#members.get(member)?.keys.delete(key);
     const members = this.#byKey.get(key);
     if (members?.delete(member) && members.size === 0) this.#byKey.delete(key);
   }
 
-  followAll(member: T): void {
-    this.#unfollowKeys(member);
-    this.#followingAll.add(member);
-  }
-
-  termsOf(change: Change): readonly string[] {
-    if (this.#lastRouted?.change === change) return this.#lastRouted.terms;
-    return this.#termsOfCell(withoutIntent(change.cell));
+  concernOf(change: Change, selections: readonly Selection[]): Concern {
+    const { cell, removedTerms = [] } = change;
+    const { own, joined } = this.#routed.get(change)?.() ?? this.#termsOf(withoutIntent(cell));
+    const isSelected = (term: string) => selections.some((one) => contains(one, term));
+    if (own.some(isSelected)) return 'LISTED';
+    if (joined.some(isSelected)) return 'JOINED';
+    if (removedTerms.some(isSelected)) return 'REMOVED';
+    return selections[0] && hadOverflow(change, selections[0].index) ? 'OVERFLOWED' : 'NONE';
   }
 
   /** The result is a copy, so members may close while the caller iterates. */
   route(change: Change, cell: Cell, reports: Reports): Iterable<T> {
-    let terms = this.#termsOfCell(cell);
-    // A merged document can match although no replica's copy does.
-    const joined = this.#catalog.merges ? [...reports.values()].reduce(joinOnto, cell) : cell;
-    if (joined !== cell) terms = [...terms, ...this.#termsOfCell(joined)];
-    this.#lastRouted = { change, terms };
     const members = new Set(this.#byKey.get(change.key));
-    for (const term of terms) for (const member of this.#byTerm.find(term)) members.add(member);
-    for (const member of this.#followingAll) members.add(member);
+    if (change.isLock) return members;
+    let known: Terms | undefined;
+    const compute = (): Terms => (known ??= this.#termsOf(cell, reports));
+    this.#routed.set(change, compute);
+    // After a long merge, each member decides for itself, so that the gateway's other events do not wait.
+    const terms = this.#catalog.merges ? inTurnUnlessLong(compute) : compute();
+    if (!terms || this.#catalog.indexes.some((index) => hadOverflow(change, index)))
+      return [...this.#members.keys()];
+    for (const term of [...terms.own, ...terms.joined, ...(change.removedTerms ?? [])])
+      for (const { member } of this.#byTerm.find(term)) members.add(member);
     return members;
+  }
+
+  #termsOf(cell: Cell, reports?: Reports): Terms {
+    const joined = this.#catalog.merges && reports ? reports.values().reduce(joinOnto, cell) : cell;
+    return {
+      own: this.#termsOfCell(cell),
+      joined: joined === cell ? [] : this.#termsOfCell(joined),
+    };
   }
 
   /** Includes the terms of lists that are too long for a replica to store them. */
   #termsOfCell(cell: Cell): readonly string[] {
     return termsOfCell(this.#catalog, cell, allTermsOf);
-  }
-
-  #unfollowKeys(member: T): void {
-    for (const key of this.#keysOf.get(member) ?? []) this.unfollow(member, key);
-    this.#keysOf.delete(member);
   }
 
   #count(index: IndexDefinition, added: number): void {
@@ -189,8 +221,11 @@ class QueryGroup<T> {
     if (this.#indexes.size === this.#catalog.indexes.length) return;
     const indexes = Array.from(this.#indexes.values(), (entry) => entry.index);
     this.#catalog = { ...this.#catalog, indexes };
-    this.#lastRouted = undefined;
   }
+}
+
+function hadOverflow({ removedTerms = [] }: Change, index: IndexDefinition): boolean {
+  return removedTerms.some((term) => isOverflowTerm(index, term));
 }
 
 /** `join` returns its second argument if that replaces the first, which saves computing the same terms again. */

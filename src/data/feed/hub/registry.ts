@@ -30,7 +30,7 @@ export class SubscriberRegistry<T extends { readonly selector: Selector }> {
   }
 
   add(member: T): void {
-    const { tenant, storageName, selection } = member.selector;
+    const { tenant, storageName, selections } = member.selector;
     const name = refName({ tenant, storageName, key: '' });
     const entry = this.#keyspaces.get(name) ?? {
       members: new Set<T>(),
@@ -41,20 +41,20 @@ export class SubscriberRegistry<T extends { readonly selector: Selector }> {
     entry.members.add(member);
     this.#size++;
     const keys = listedKeys(member.selector);
-    if (selection) entry.liveQueries.add(member, member.selector);
+    if (selections) entry.liveQueries.add(member, member.selector);
     else if (keys) for (const key of keys) this.#keyMembers(member.selector, key).add(member);
     else entry.rangeMembers.add(member, member.selector);
   }
 
   remove(member: T): void {
-    const { tenant, storageName, selection } = member.selector;
+    const { tenant, storageName, selections } = member.selector;
     const name = refName({ tenant, storageName, key: '' });
     const entry = this.#keyspaces.get(name);
     if (!entry?.members.delete(member)) return;
     if (entry.members.size === 0) this.#keyspaces.delete(name);
     this.#size--;
     const keys = listedKeys(member.selector);
-    if (selection) entry.liveQueries.delete(member);
+    if (selections) entry.liveQueries.delete(member);
     else if (keys) for (const key of keys) this.#removeKey(member, key);
     else entry.rangeMembers.delete(member);
   }

@@ -19,6 +19,8 @@ export interface Subscriber {
    * subscriber leaves that replica when it has handled them.
    */
   onFormerLogRead(replica: string): void;
+  /** Called when the tail of one of its replicas has failed. */
+  onTailLost(): void;
   /** Called when part of the replica's log is missing. Changes continue from `position`. */
   onGap(replica: string, reason: string, position: ChangePosition): void;
 }

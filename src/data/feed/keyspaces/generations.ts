@@ -43,7 +43,7 @@ export function verifyFeedCursor(
   try {
     return decodeFeedCursor(verify(selector));
   } catch (error) {
-    const selectors = selector.selection ? stages() : [selector];
+    const selectors = selector.selections ? stages() : [selector];
     for (const storageName of [keyspace.storageName, ...otherStorageNames(keyspace)])
       for (const other of selectors) {
         try {

@@ -18,6 +18,8 @@ export interface HolderDeps {
 /** The primaries of some partitions. */
 interface Owners {
   readonly replicas: readonly string[];
+  /** Each partition's primaries, without repetitions. */
+  readonly groups: readonly (readonly string[])[];
   /** Each partition's primaries by region, without repetitions. Empty if the keyspace has no regions. */
   readonly layouts: readonly (readonly RegionLayout[])[];
 }
@@ -54,6 +56,10 @@ export class Holders {
 
   get replicas(): readonly string[] {
     return this.#replicas;
+  }
+
+  get groups(): Owners['groups'] {
+    return this.#owners.groups;
   }
 
   get layouts(): Owners['layouts'] {
@@ -115,7 +121,10 @@ export class Holders {
 
   #findOwners(): Owners {
     const placement = this.#placement;
-    if (!placement) return { replicas: this.#deps.sources().map(({ id }) => id), layouts: [] };
+    if (!placement) {
+      const replicas = this.#deps.sources().map(({ id }) => id);
+      return { replicas, groups: [replicas], layouts: [] };
+    }
     const keys = listedKeys(this.#selector);
     if (keys) return ownersOf(placement, new Set(keys.map((key) => placement.partitionOf(key))));
     const partitions = placement.partitionsOfRange(this.#selector.from, this.#selector.to);
@@ -138,12 +147,14 @@ const primariesOf = memoize((placement: Placement) => {
 });
 
 function ownersOf(placement: Placement, partitions: Iterable<number>): Owners {
-  const replicas = new Set<string>();
+  const groups = new Map<string, readonly string[]>();
   const layouts = new Map<string, readonly RegionLayout[]>();
   for (const partition of partitions) {
-    for (const replica of primariesOf(placement)(partition)) replicas.add(replica);
+    const primaries = primariesOf(placement)(partition);
+    groups.set(primaries.toSorted().join(), primaries);
     const byRegion = placement.regionLayouts?.(partition);
     if (byRegion) layouts.set(JSON.stringify(byRegion), byRegion);
   }
-  return { replicas: [...replicas].sort(), layouts: [...layouts.values()] };
+  const replicas = [...new Set([...groups.values()].flat())].sort();
+  return { replicas, groups: [...groups.values()], layouts: [...layouts.values()] };
 }

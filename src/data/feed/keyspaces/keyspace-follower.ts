@@ -6,7 +6,6 @@ import { generationOf } from './generations.ts';
 import type { MoveStep } from './moves.ts';
 import type { Subscription } from '../subscription/subscription.ts';
 import type { Replacement } from '../subscription/contract.ts';
-import { StoreError } from '../../../base/errors.ts';
 
 /** A subscription to one generation of a keyspace. */
 export interface Generation {
@@ -133,14 +132,7 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
     const next = this.#options.successor(checkOpen(found), replacement);
     this.#starting = next;
     // The stream is live already, so the subscriber needs no opening bookmark.
-    const isLive = await next.subscription
-      .start(this.#options.limits.readyMs, { bookmark: false })
-      .catch((error: unknown) => {
-        // All queries of an index restart together, and each can continue until the gateway has capacity for it.
-        if (replacement === 'converted' && error instanceof StoreError && error.retryable)
-          return false;
-        throw error;
-      });
+    const isLive = await next.subscription.start(this.#options.limits.readyMs, { bookmark: false });
     this.#starting = undefined;
     // If it could not start, the next poll tries again.
     if (!isLive || this.#isClosed) return void next.subscription.queue.return();

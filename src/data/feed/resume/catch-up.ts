@@ -36,9 +36,18 @@ export class CatchUp {
 
   /** Loads the recently reported states, so that the subscription never emits an older one. */
   async warmUpAll(): Promise<void> {
-    if (this.#options.after) await this.#warmUpResumed();
+    if (this.#options.selector.selections) this.#skipWarmUp();
+    else if (this.#options.after) await this.#warmUpResumed();
     else await this.#warmUpNew();
     this.#options.seen.endWarmUp();
+  }
+
+  /** A live query would have to load its whole keyspace's. After resuming, it instead reads the keys that change first. */
+  #skipWarmUp(): void {
+    const { holders, after, seen } = this.#options;
+    for (const replica of holders.replicas) this.#progress.get(replica).isWarmedUp = true;
+    if (after)
+      seen.raiseHorizon(Math.max(after.createdAtMs * 1000, after.horizonUs) + clockSlackUs);
   }
 
   /**

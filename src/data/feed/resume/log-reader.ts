@@ -6,7 +6,7 @@ import type {
   ChangeSession,
 } from '../../../replication/replica/change-source.ts';
 import { KeyBloomFilter } from '../../../replication/replica/key-bloom-filter.ts';
-import { lookbackMs, findStart, warmUp, type LogContext, type StartContext } from './warm-up.ts';
+import { lookbackMs, findStart, warmUp, type LogContext } from './warm-up.ts';
 import { newestTimeUs } from '../dedup/newest.ts';
 import type { FeedMemory, Holding } from '../feed-memory.ts';
 import type { Selector } from '../selector.ts';
@@ -23,6 +23,7 @@ export class LogReader {
   /** The position after the last change that was consumed. */
   #consumed: ChangePosition;
   #page: Change[] = [];
+  #rowsLeft: number;
   /** The reason, if part of the log is missing. The reader then skips to the target. */
   gap: string | undefined;
 
@@ -33,7 +34,9 @@ export class LogReader {
     from: ChangePosition;
     to: ChangePosition;
     memory?: FeedMemory | undefined;
+    maxRows?: number | undefined;
   }) {
+    this.#rowsLeft = args.maxRows ?? Infinity;
     this.replica = args.replica;
     this.#session = args.session;
     this.#filter = filterOf(args.selector);
@@ -55,6 +58,10 @@ export class LogReader {
         this.#position = this.#target;
         break;
       }
+      if (page.changes.length > this.#rowsLeft) {
+        this.gap = 'backlog';
+        break;
+      }
       this.#page = [...page.changes];
       this.#position = page.position;
       this.#holding?.add(cellsOf(this.#page));
@@ -65,6 +72,7 @@ export class LogReader {
   /** Consumes the change that `peek` returned. */
   shift(change: Change): void {
     this.#consumed = change.position;
+    this.#rowsLeft--;
     if (this.#page.length === 0) this.#position = change.position;
     else this.#holding?.remove(cellsOf(this.#page.splice(0, 1)));
   }
@@ -106,22 +114,16 @@ function filterOf(selector: Selector): ChangeFilter {
   return { ranges: [], keyFilter, wanted: ({ key }) => listed.has(key) };
 }
 
-export function openLog(context: LogContext): Promise<LogReader> {
-  return openReader(context, () => (context.progress.isWarmedUp ? undefined : warmUp(context)));
-}
-
-/** Opens a reader from the resume point to the tail. `prepare` runs first. */
-export async function openReader(
-  context: StartContext,
-  prepare?: () => Promise<void> | undefined,
-): Promise<LogReader> {
+/** Opens a reader from the resume point to the tail, after the replica's warm-up. */
+export async function openLog(context: LogContext): Promise<LogReader> {
   const { replica, progress, session, selector, limits, memory } = context;
   const { resumePoint, target: to } = progress;
   if (!to) throw new Error(`subscription has not joined the tail of replica "${replica}"`);
-  const preparing = prepare?.();
-  if (preparing) await preparing;
+  if (!progress.isWarmedUp) await warmUp(context);
   const { position: from, isComplete } = await findStart(context);
-  const reader = new LogReader({ replica, session, selector, from, to, memory });
+  // A live query reads the rows of its whole keyspace, and sends few of them.
+  const maxRows = selector.selections && limits.maxCatchUpRows;
+  const reader = new LogReader({ replica, session, selector, from, to, memory, maxRows });
   const isTooOld = 'sinceMs' in resumePoint && lookbackMs(context) > limits.retentionMs;
   if (isTooOld || !isComplete) reader.gap = 'trimmed';
   return reader;

@@ -30,22 +30,19 @@ export interface LogContext {
   readonly horizonUs: () => number;
 }
 
-/** The part of `LogContext` that locates a resume point. */
-export type StartContext = Omit<LogContext, 'readRecent' | 'seen' | 'horizonUs'>;
-
 /** Returns the age of the subscription's resume point in this log. */
 export function lookbackMs({
   progress: { resumePoint },
   clock,
   createdAtMs,
   limits,
-}: StartContext): number {
+}: LogContext): number {
   const sinceMs = 'sinceMs' in resumePoint ? resumePoint.sinceMs - limits.skewMs : createdAtMs;
   return Math.max(0, clock.nowMs() - sinceMs);
 }
 
 /** Returns the position to resume from. For a known position, only a later read can detect that the log was trimmed. */
-export async function findStart(context: StartContext): Promise<LogStart> {
+export async function findStart(context: LogContext): Promise<LogStart> {
   const { session, progress } = context;
   if ('sinceMs' in progress.resumePoint) return session.since(lookbackMs(context));
   return { position: progress.resumePoint, isComplete: true };

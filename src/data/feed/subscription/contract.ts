@@ -12,11 +12,10 @@ import type { HolderChange, Holders } from '../keyspaces/holders.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
 import type { Selector } from '../selector.ts';
 
-/** A subscription's output, before it is converted to an API event. */
-export type FeedMessage =
+/** A change of one key. */
+export type Update =
   | {
       readonly kind: 'changed';
-      readonly cursor: FeedCursor;
       readonly key: string;
       readonly cell: Cell;
       readonly confirmedBy: number;
@@ -27,16 +26,20 @@ export type FeedMessage =
     }
   | {
       readonly kind: 'left';
-      readonly cursor: FeedCursor;
       readonly key: string;
       /** See `skipped` in `ChangeEvent`. */
       readonly skipped?: Cell;
       readonly transaction?: string;
-    }
-  | { readonly kind: 'bookmark'; readonly cursor: FeedCursor }
+      readonly isUncertain?: true;
+    };
+
+/** A subscription's output, before it is converted to an API event. */
+export type FeedMessage =
+  | (Update & { readonly cursor: FeedCursor })
+  | { readonly kind: 'bookmark'; readonly cursor: FeedCursor; readonly isStalled?: boolean }
   | { readonly kind: 'gap'; readonly cursor: FeedCursor; readonly reason: string };
 
-/** The options of both a subscription to keys and a live query. */
+/** The options that say where and when a subscription reads. */
 export interface CommonOptions {
   readonly hub: Hub;
   readonly holders: Pick<Holders, 'replicas' | 'former' | 'of' | 'release'>;
@@ -58,6 +61,8 @@ export interface CommonOptions {
   readonly foreignGap?: 'region' | undefined;
   /** Whether the directory no longer has this generation of the keyspace. */
   readonly isDropped: () => Promise<boolean>;
+  /** Whether enough replicas respond to deliver every change at the subscription's level. */
+  readonly reachesEnough: () => boolean;
 }
 
 export interface LookupResult {
@@ -67,10 +72,14 @@ export interface LookupResult {
 }
 
 /** Returns the key of `gapReasons` for the gap with which a subscription must start, if any. */
-export function openingGap(options: CommonOptions): string | undefined {
+export function openingGap(
+  options: CommonOptions & { readonly selector: Selector },
+): string | undefined {
   const { holders, after, replacement, hasMovedSince, foreignGap = 'foreign' } = options;
   if (replacement) return replacement;
   if (!after) return undefined;
+  if ((after.staleAtMs ?? Infinity) <= options.clock.nowMs()) return 'expired';
+  if (options.selector.selections && after.unsentUs === undefined) return 'upgraded';
   if (!options.readsFormerLogs && hasMovedSince(after.epoch)) return 'moved';
   return holders.replicas.some((replica) => after.points.has(replica)) ? undefined : foreignGap;
 }
@@ -90,8 +99,7 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   /** See `ChangesArguments.reportsSkipped`. */
   readonly reportsSkipped?: boolean | 'once' | undefined;
   readonly limits: SubscriptionLimits;
-  /** Called when the client consumes the message. */
-  /** `seenMs` is when the message was queued, in monotonic time. */
+  /** Called when the client consumes the message. `seenMs` is when the message was queued, in monotonic time. */
   readonly toEvent: (message: FeedMessage, seenMs?: number) => T | Promise<T>;
   /** Reads a key's current state. `reported` is the state that a replica has logged. */
   readonly lookup: (key: string, reported: Cell) => Promise<LookupResult>;
@@ -106,6 +114,8 @@ export interface SubscriptionLimits {
   readonly warmUpWindowMs: number;
   /** How long a resumed subscription waits for the warm-up of all replicas before it continues without them. */
   readonly warmUpTimeoutMs: number;
+  /** A live query sends a gap instead of reading more rows than this from one log. */
+  readonly maxCatchUpRows: number;
   readonly retentionMs: number;
   /** The allowance for clock skew in comparisons between two clocks. */
   readonly skewMs: number;

@@ -1,6 +1,5 @@
 import type { AttemptLinker } from '../../../replication/causality/attempt-linker.ts';
 import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
-import type { Selection } from '../../../replication/indexing/selection.ts';
 import { checkUsable, keyPrefixOf, requireIndex } from '../../service/indexes/index-lookup.ts';
 import { toEntry } from '../../service/entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
@@ -24,19 +23,18 @@ import { verifyFeedCursor } from '../keyspaces/generations.ts';
 import type { Hub } from '../hub/hub.ts';
 import { Holders } from '../keyspaces/holders.ts';
 import type { Generation } from '../keyspaces/keyspace-follower.ts';
-import { LiveQuery } from '../live/live-query.ts';
-import { conversionStages, droppedIndexError, isConvertedSince } from '../live/query-index.ts';
-import { QueryReader } from '../live/query-reader.ts';
+import { LiveQuery } from '../query/live-query.ts';
+import { conversionStages, droppedIndexError, isConvertedSince } from '../query/query-index.ts';
 import { createLookup, detectingErasure } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
-import { readSnapshot } from './snapshot.ts';
+import { readMatches, readSnapshot } from './snapshot.ts';
 import { MergeHistory } from '../dedup/merge-history.ts';
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import { SeenKeys } from '../dedup/seen-keys.ts';
 import {
   cursorBinding,
   parseConditions,
-  parseSelection,
+  parseSelections,
   parseSelector,
   type Selector,
 } from '../selector.ts';
@@ -44,6 +42,8 @@ import { transactionOf } from '../transaction-of.ts';
 import { Subscription } from './subscription.ts';
 import type { CommonOptions, Replacement, SubscriptionOptions } from './contract.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
+import { reachesEnough } from './stall-watch.ts';
+import type { Cell } from '../../../replication/causality/cell.ts';
 
 export interface SharedFeedState {
   readonly deps: FeedDeps;
@@ -104,23 +104,21 @@ export function createSubscription(
     readsFormerLogs: level === 'ONE' && keepFormerHolders(deps, holders, { after, hasMoved }),
     replacement: typeof resumed === 'string' ? resumed : undefined,
     foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
+    reachesEnough: () => reachesEnough(holders, level, (replica) => hub.isLive(replica)),
     isDropped: async () => (await store.keyspace(caller, name))?.storageName !== storageName,
   };
   const toEvent = createEventFactory({ deps, caller, keyspace: latest, selector });
   const parts = { ...request, common, level, isLocal, selector, latest, toEvent };
-  const { selection } = selector;
+  const index = selector.selections?.[0]?.index;
   const generation: Generation = {
     keyspace,
-    subscription: selection
-      ? createLiveQuery(shared, parts, selection)
-      : createKeySubscription(shared, parts),
+    subscription: assemble(shared, parts),
     check: (found) =>
-      (selection && droppedIndexError(selection.index, { known: keyspace, latest: found })) ??
+      (index && droppedIndexError(index, { known: keyspace, latest: found })) ??
       (level === requested ? undefined : cannotStayRaisedError(deps, found, holders)) ??
       (level === 'LOCAL_QUORUM' ? lostQuorumError(deps, found, isLocal) : undefined),
     isOutdated: (found) =>
-      selection !== undefined &&
-      isConvertedSince(selection.index, { known: keyspace, latest: found }),
+      index !== undefined && isConvertedSince(index, { known: keyspace, latest: found }),
     relocate(step) {
       const { added, dropped } = holders.update(latest(), level === 'ONE');
       // Copies are not logged, so a state that waits for more reports would wait forever. At ONE, nothing is lost if the
@@ -151,9 +149,11 @@ function keepFormerHolders(
 
 function createSeen(
   { deps, settings, memory, linker }: SharedFeedState,
-  { keyspace, level, latest, args, common: { after } }: Parts,
-  ignoreBeforeUs: number,
+  { keyspace, level, latest, args, selector, isLocal, common: { after, subscribedAtMs } }: Parts,
 ): SeenKeys {
+  // Another region's writes can arrive at any age, after a partition. Any repair can change what `find` returns.
+  const isRegional = isLocal || (level === 'ONE' && keyspace.regions !== undefined);
+  const acceptsAnyAge = isRegional || selector.selections !== undefined;
   const { join, isLww, merges } = policies[keyspace.conflicts];
   const holders = (key: string) => deps.replicasOf(latest(), key);
   // A resumed subscription has no history either, so it knows earlier writes only if they are reported again.
@@ -176,7 +176,8 @@ function createSeen(
     memory,
     maxKeys: settings.maxKeys,
     maxChars: settings.maxChars,
-    ignoreBeforeUs,
+    // Allow for writes in flight and for clock skew.
+    ignoreBeforeUs: acceptsAnyAge ? 0 : (subscribedAtMs - settings.skewMs) * 1000,
     unsentUs: after ? (after.unsentUs ?? 0) : Infinity,
     nowMs: () => deps.clock.nowMs(),
   });
@@ -193,66 +194,69 @@ interface Parts extends SubscriptionRequest {
   readonly toEvent: ToEvent;
 }
 
-function createKeySubscription(shared: SharedFeedState, parts: Parts): Subscription<ChangeEvent> {
-  const { deps, settings } = shared;
-  const { caller, keyspace, args, common, selector, toEvent, isLocal } = parts;
-  const { store, stillExists } = deps;
-  const level = readLevelOf(parts.level);
-  // Allow for writes in flight and for clock skew. Another region's writes can arrive at any age, after a partition.
-  const acceptsAnyAge = isLocal || (parts.level === 'ONE' && keyspace.regions !== undefined);
-  const ignoreBeforeUs = acceptsAnyAge ? 0 : (common.subscribedAtMs - settings.skewMs) * 1000;
-  // Clearing started with the transition into the current epoch.
-  const isClearing = (): boolean =>
-    deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1);
-  const lookupDeps = { store, stillExists, isClearing, staysLocal: isLocal };
-  const lookup = createLookup(lookupDeps, { caller, keyspace, level });
-  return new Subscription({
-    ...common,
-    selector,
-    toEvent,
-    limits: settings,
-    reportsSkipped: args.reportsSkipped,
-    seen: createSeen(shared, parts, ignoreBeforeUs),
-    lookup: detectingErasure(lookup, lookupDeps, keyspace),
-    snapshot: args.snapshot
-      ? () => readSnapshot({ store, caller, args, level, selector })
-      : undefined,
+function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEvent> {
+  const { deps, settings: limits } = shared;
+  const { caller, keyspace, args, common, selector, toEvent } = parts;
+  const { store, clock } = deps;
+  const { selections } = selector;
+  const reading = { store, caller, keyspace, args, selector, level: readLevelOf(parts.level) };
+  const [seen, lookup] = [createSeen(shared, parts), lookupOf(shared, parts)];
+  const snapshot = args.snapshot ? () => readSnapshot(reading) : undefined;
+  const { reportsSkipped } = args;
+  const options = { ...common, selector, toEvent, limits, reportsSkipped, seen, lookup, snapshot };
+  if (!selections) return new Subscription(options);
+  const { queries, catchUpLimiter } = common.hub;
+  const { merges, mintsDots } = policies[keyspace.conflicts];
+  const fromQuorum = createLookup({ store, trustsQuorum: true }, reading);
+  const query = {
+    ...{
+      clock,
+      selections,
+      limits,
+      seen,
+      keyspace: parts.latest,
+      readLimiter: queries.readLimiter,
+    },
+    reportsSkipped: reportsSkipped === true,
+    readsUpToUs: common.after && mintsDots ? (clock.nowMs() + limits.warmUpWindowMs) * 1000 : 0,
+    read: (key: string, doubted?: Cell) => (doubted ? lookup(key, doubted) : fromQuorum(key)),
+    // A merged document expires as a whole, and the other kinds of keyspace keep one version.
+    scan:
+      mintsDots && !merges && keyspace.replication !== 'LEADER'
+        ? { limiter: catchUpLimiter, read: (first: number) => readMatches(reading, first) }
+        : undefined,
+  };
+  return new Subscription(options, (subscriber, owner) => {
+    const route = queries.open(subscriber, { ...selector, selections, merges });
+    return new LiveQuery({ ...query, route }, owner);
   });
 }
 
-function createLiveQuery(
-  shared: SharedFeedState,
-  parts: Parts,
-  selection: Selection,
-): LiveQuery<ChangeEvent> {
-  const { deps, settings } = shared;
-  const { caller, keyspace, args, common, level } = parts;
-  const query = { ...parseConditions(args), index: selection.index.name };
-  const { holders, hub } = common;
-  const reachesAll = () =>
-    holders.replicas.every((replica) => hub.isLive(replica) || holders.former.includes(replica));
-  const options = {
-    ...common,
-    selector: { ...parts.selector, selection },
-    keyspace: parts.latest,
-    limits: settings,
-    hasSnapshot: args.snapshot === true,
-    reportsSkipped: args.reportsSkipped === true,
-    // The repair of an old write can change what `find` returns, so no write is too old.
-    createSeen: () => createSeen(shared, parts, 0),
-    reader: new QueryReader({ store: deps.store, reachesAll, caller, keyspace, query, level }),
+function lookupOf({ deps, settings }: SharedFeedState, parts: Parts) {
+  const { caller, keyspace, common, selector, level, isLocal } = parts;
+  const lookupDeps = {
+    store: deps.store,
+    stillExists: deps.stillExists,
+    staysLocal: isLocal,
+    // A live query has no warm-up, and so would often send a gap while a replica is down.
+    trustsQuorum: isLocal || (selector.selections !== undefined && level !== 'ONE'),
+    // Clearing started with the transition into the current epoch.
+    isClearing: () => deps.isClearing?.() === true && common.hasMovedSince(common.epoch() - 1),
+    purgedUpToUs: () => (deps.clock.nowMs() - settings.purgeAfterMs) * 1000 + clockSlackUs,
   };
-  return new LiveQuery(options, parts.toEvent);
+  const lookup = createLookup(lookupDeps, { caller, keyspace, level: readLevelOf(level) });
+  return detectingErasure(lookup, lookupDeps, keyspace);
 }
 
 function selectorOf({ caller, keyspace, args }: SubscriptionRequest): Selector {
   const names = { tenant: caller.tenant, storageName: keyspace.storageName };
   const selector = parseSelector(names, args);
   if (typeof args.index !== 'string') return selector;
-  const selection = parseSelection(checkUsable(requireIndex(keyspace, args.index)), args);
+  const index = checkUsable(requireIndex(keyspace, args.index));
+  const selections = parseSelections(index, args);
   // As in `find`, a condition on the partition field implies a key prefix.
-  const keyPrefix = keyPrefixOf(keyspace, selection.index, parseConditions(args));
-  return { ...parseSelector(names, { ...args, keyPrefix }), selection };
+  const keyPrefix = keyPrefixOf(keyspace, index, parseConditions(args));
+  return { ...parseSelector(names, { ...args, keyPrefix }), selections };
 }
 
 /** Returns the epoch of the cursor that the subscription resumes from, or 0. Throws if the cursor is invalid. */
@@ -304,11 +308,15 @@ function createEventFactory(options: {
     );
     switch (message.kind) {
       case 'bookmark':
-        return { __typename: 'FeedBookmark', cursor };
+        return {
+          __typename: 'FeedBookmark',
+          cursor,
+          ...(message.isStalled && { isStalled: true }),
+        };
       case 'gap':
         return { __typename: 'FeedGap', cursor, reason: message.reason };
       case 'left': {
-        const { key, skipped: cell, transaction } = message;
+        const { key, skipped: cell, transaction, isUncertain } = message;
         const skipped =
           cell && toEntry(keyspace(), key, { cell, nowMs: newestTimeUs(cell) / 1000 });
         return {
@@ -317,6 +325,7 @@ function createEventFactory(options: {
           key,
           seenMs,
           ...(skipped && { skipped }),
+          ...(isUncertain && { isUncertain }),
           ...(transaction === undefined ? {} : { transaction }),
         };
       }

@@ -5,6 +5,7 @@ import type { Caller, ConsistencyOptions, Store } from '../../service/store.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
 import type { LookupResult } from './contract.ts';
 import type { FeedReadLevel } from './feed-level.ts';
+import { newestTimeUs } from '../dedup/newest.ts';
 
 const readAllTimeoutMs = 500;
 /** A reload first waits for the one in flight. */
@@ -15,8 +16,7 @@ type Lookup = (key: string) => Promise<LookupResult>;
 interface LookupDeps {
   readonly store: Pick<Store, 'get'>;
   readonly isClearing?: () => boolean;
-  readonly staysLocal?: boolean;
-  readonly stillExists?: ((keyspace: Keyspace, timeoutMs: number) => Promise<boolean>) | undefined;
+  readonly trustsQuorum?: boolean;
 }
 
 /**
@@ -24,17 +24,17 @@ interface LookupDeps {
  * tries ALL before falling back to `level`. While moved keys are being cleared, even ALL is incomplete, because that
  * replica may no longer be read.
  *
- * With `staysLocal`, every delivered state was on a local majority, so LOCAL_QUORUM is complete.
+ * With `trustsQuorum`, every delivered state was on a quorum of that level, so such a read is complete.
  */
 export function createLookup(
-  { store, isClearing, staysLocal }: LookupDeps,
+  { store, isClearing, trustsQuorum }: LookupDeps,
   { caller, keyspace, level }: { caller: Caller; keyspace: Keyspace; level: FeedReadLevel },
 ): Lookup {
   return async (key) => {
     const read = (options: ConsistencyOptions) =>
       store.get(caller, { keyspace: keyspace.name, key, finishesIntents: true }, options);
     const wasClearing = isClearing?.();
-    const complete = await (staysLocal
+    const complete = await (trustsQuorum
       ? read({ level })
       : read({ level: 'ALL', timeoutMs: readAllTimeoutMs }).catch(() => undefined));
     const isComplete = complete !== undefined && !wasClearing && !isClearing?.();
@@ -43,22 +43,35 @@ export function createLookup(
   };
 }
 
+interface ErasureDeps extends Pick<LookupDeps, 'trustsQuorum'> {
+  readonly staysLocal: boolean;
+  readonly stillExists?: ((keyspace: Keyspace, timeoutMs: number) => Promise<boolean>) | undefined;
+  /** Returns the write time (µs since 1970) up to which tombstones may have been purged. */
+  readonly purgedUpToUs: () => number;
+}
+
 /**
  * Makes a lookup incomplete if the key's rows may have been erased, because the logs then outlast its latest state.
- * After a purge, the read lacks the reported state. A drop can leave any state, so only the directory reveals it.
+ * After a purge, the read lacks the reported state, unless the key was written again. A drop can leave any state, so
+ * only the directory reveals it.
  */
 export function detectingErasure(
   lookup: Lookup,
-  { stillExists, staysLocal }: Pick<LookupDeps, 'stillExists' | 'staysLocal'>,
+  { stillExists, staysLocal, trustsQuorum, purgedUpToUs }: ErasureDeps,
   keyspace: Keyspace,
 ): (key: string, reported: Cell) => Promise<LookupResult> {
   const exists = async () => stillExists?.(keyspace, directoryTimeoutMs) ?? true;
+  const { reflects } = policies[keyspace.conflicts];
   return async (key, reported) => {
     const { cell, isComplete } = await lookup(key);
-    if (!isComplete) return { cell, isComplete };
-    const hasReport = policies[keyspace.conflicts].reflects(cell, reported.context);
-    // A local majority can miss a new write, and the directory may be in an unreachable region.
-    if (staysLocal) return { cell, isComplete: hasReport || (await exists().catch(() => true)) };
-    return { cell, isComplete: hasReport && (await exists().catch(() => false)) };
+    const hasReport = reflects(cell, reported.context);
+    const isSame = hasReport && reflects(reported, cell.context);
+    // A quorum can miss a new write.
+    const mayBePurged =
+      newestTimeUs(reported) <= purgedUpToUs() ? !isSame : !hasReport && !trustsQuorum;
+    if (!isComplete || mayBePurged) return { cell, isComplete: false };
+    // The directory may be in another region. A drop waits for this gateway's cache before it erases rows.
+    if (staysLocal && hasReport) return { cell, isComplete };
+    return { cell, isComplete: await exists().catch(() => staysLocal) };
   };
 }

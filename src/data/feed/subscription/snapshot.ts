@@ -1,12 +1,12 @@
-import type { Caller, Store } from '../../service/store.ts';
+import type { Caller, Store, RangeResult } from '../../service/store.ts';
 import type { ChangesArguments } from '../change-event.ts';
 import { cellOfGeneration } from '../keyspaces/generations.ts';
-import type { Selector } from '../selector.ts';
+import { type Selector, parseRanges } from '../selector.ts';
 import type { SnapshotEntry } from './contract.ts';
 import type { FeedReadLevel } from './feed-level.ts';
 
 interface SnapshotOptions {
-  readonly store: Pick<Store, 'get' | 'getMany' | 'range'>;
+  readonly store: Pick<Store, 'get' | 'getMany' | 'range' | 'find'>;
   readonly caller: Caller;
   readonly args: ChangesArguments;
   readonly level: FeedReadLevel;
@@ -35,6 +35,10 @@ export async function* readSnapshot(
     yield [{ key, cell: cellOfGeneration(storageName, entry), confirmedBy: receipt.answered }];
     return;
   }
+  if (selector.selections) {
+    for await (const page of readMatches(options, pageSize)) yield entriesOf(page, storageName);
+    return;
+  }
   if (keys) {
     yield* readKeys(options, keys);
     return;
@@ -46,16 +50,36 @@ export async function* readSnapshot(
     to: to ?? undefined,
     first: pageSize,
   };
+  const read = (after?: string) =>
+    store.range(caller, { ...bounds, after, finishesIntents: true }, { level });
+  for await (const page of pagesOf(read)) yield entriesOf(page, storageName);
+}
+
+/** Yields the matches of a live query, one range after the other. */
+export async function* readMatches(
+  { store, caller, args, level }: SnapshotOptions,
+  first: number,
+): AsyncGenerator<RangeResult> {
+  const query = { keyspace: args.keyspace, index: args.index ?? '', first, finishesIntents: true };
+  for (const range of parseRanges(args))
+    yield* pagesOf((after) => store.find(caller, { ...query, ...range, after }, { level }));
+}
+
+async function* pagesOf(read: (after?: string) => Promise<RangeResult>) {
   for (let after: string | undefined, more = true; more;) {
-    const page = await store.range(caller, { ...bounds, after, finishesIntents: true }, { level });
-    yield page.edges.map(({ entry }) => ({
-      key: entry.key,
-      cell: cellOfGeneration(storageName, entry),
-      confirmedBy: page.receipt.answered,
-    }));
+    const page = await read(after);
+    yield page;
     after = page.endCursor ?? page.edges.at(-1)?.cursor;
     more = page.hasNextPage && after !== undefined;
   }
+}
+
+function entriesOf({ edges, receipt }: RangeResult, storageName: string): SnapshotEntry[] {
+  return edges.map(({ entry }) => ({
+    key: entry.key,
+    cell: cellOfGeneration(storageName, entry),
+    confirmedBy: receipt.answered,
+  }));
 }
 
 async function* readKeys(

@@ -11,7 +11,7 @@ import { mergeLogs } from '../resume/log-reader.ts';
 import { CatchUp } from '../resume/catch-up.ts';
 import { newestTimeUs } from '../dedup/newest.ts';
 import type { OfferResult } from '../dedup/seen-keys.ts';
-import { SkippedStates } from '../live/skipped-states.ts';
+import { SkippedStates } from '../dedup/skipped-states.ts';
 import type { Selector } from '../selector.ts';
 import {
   catchUpOverloaded,
@@ -20,7 +20,12 @@ import {
   type Relocation,
   type SubscriptionOptions,
   type FeedMessage,
+  type SnapshotEntry,
 } from './contract.ts';
+import type { LiveQuery, QueryOwner } from '../query/live-query.ts';
+import type { Concern } from '../hub/query-router.ts';
+import { StallWatch } from './stall-watch.ts';
+import { withPauses } from '../../../base/runtime/pauses.ts';
 
 const cellsIn = (step: FeedStep) => (step.kind === 'change' ? [step.change.cell] : []);
 
@@ -55,7 +60,16 @@ export class Subscription<T> implements Subscriber {
   /** Created on demand, and only with `reportsSkipped`. */
   #skipped: SkippedStates | undefined;
 
-  constructor(options: SubscriptionOptions<T>) {
+  /** Set for an index selection. It then decides which reports become events. */
+  readonly #query: LiveQuery | undefined;
+  /** The latest cursor that was built. It is from before the report that is being handled. */
+  #lastCursor: FeedCursor | undefined;
+  readonly #stalls: StallWatch;
+
+  constructor(
+    options: SubscriptionOptions<T>,
+    createQuery?: (subscriber: Subscriber, owner: QueryOwner) => LiveQuery,
+  ) {
     this.#options = options;
     this.#hasSentSnapshot = options.snapshot === undefined;
     this.selector = options.selector;
@@ -64,6 +78,13 @@ export class Subscription<T> implements Subscriber {
     const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
     this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
     this.#catchUp = new CatchUp(options, this.#progress, () => this.queue.closed);
+    this.#stalls = new StallWatch(options.clock, options.reachesEnough, () => this.#emitBookmark());
+    this.#query = createQuery?.(this, {
+      cursor: () => this.#lastCursor ?? this.#cursor(),
+      emit: (update) => this.#emit({ ...update, cursor: this.#cursor() }),
+      onGap: (reason) => this.#emitGap(reason),
+      onBehind: () => this.#warnOfOlderStates(),
+    });
   }
 
   /** Resolves once the feed is live and the first bookmark is queued. Returns false if no replica was reachable. */
@@ -71,6 +92,7 @@ export class Subscription<T> implements Subscriber {
     const { hub, after } = this.#options;
     hub.attach(this);
     const joined = await hub.waitUntilJoined(this, readyMs);
+    if (joined > 0 && this.#query) await this.#query.prepare();
     if (joined === 0 || this.queue.closed) return false;
     for (const replica of this.holders.replicas) this.#progress.get(replica);
     this.#started = true;
@@ -78,6 +100,8 @@ export class Subscription<T> implements Subscriber {
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     if (bookmark) this.#emit({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
     if (gap) this.#emitGap(gap);
+    this.#query?.start();
+    this.#stalls.check();
     this.#warmUp = this.#catchUp.warmUpAll();
     void this.#catchUpWith(this.#progress.replicasIn('catching'), true);
     this.#scheduleBookmark();
@@ -105,6 +129,7 @@ export class Subscription<T> implements Subscriber {
     this.#progress.relocate(move, this.#started ? clock.nowMs() : undefined);
     this.#takeBuffered((step) => move.dropped.includes(step.replica));
     hub.relocate(this);
+    this.onTailLost();
     if (!move.needsGap) return;
     if (this.#started) this.#emitGap('moved');
     else this.#earlyGap = 'moved';
@@ -114,6 +139,10 @@ export class Subscription<T> implements Subscriber {
     const isIdle = this.#inbox.length === 0 && !this.#busy;
     if (isIdle && this.#progress.get(replica).state === 'live')
       this.onMove({ ...this.holders.release(replica), needsGap: false });
+  }
+
+  onTailLost(): void {
+    if (this.#started && !this.queue.closed) this.#stalls.check();
   }
 
   onGap(replica: string, reason: string, position: ChangePosition): void {
@@ -162,7 +191,7 @@ export class Subscription<T> implements Subscriber {
       async (replica, change) => {
         await this.queue.waitForCapacity();
         if (this.queue.closed) return false;
-        await this.#apply({ kind: 'change', replica, change, early: false });
+        await this.#apply({ kind: 'change', replica, change, early: false }, true);
         return true;
       },
       (replica, error) => {
@@ -201,29 +230,35 @@ export class Subscription<T> implements Subscriber {
 
   /** Ends with a bookmark, so that the client knows that the snapshot is complete. */
   async #emitSnapshot(): Promise<void> {
-    const { snapshot, seen, isDropped } = this.#options;
+    const { snapshot, isDropped } = this.#options;
     if (!snapshot) return;
     try {
       for await (const page of snapshot()) {
         const cells = page.map(({ cell }) => cell);
         this.queue.holding?.add(cells);
-        for (const { key, cell, confirmedBy } of page) {
+        for (const entry of page) {
           await this.queue.waitForCapacity();
           if (this.queue.closed) return;
-          seen.recordRead(key, cell);
-          this.#progress.raiseHorizon(newestTimeUs(cell));
-          const state = { key, cell: seen.lastEmitted(key) ?? cell, confirmedBy };
-          this.#emit({ kind: 'changed', cursor: this.#cursor(), ...state });
+          if (this.#query) await this.#query.send(entry);
+          else this.#emitEntry(entry);
         }
         this.queue.holding?.remove(cells);
       }
       this.#hasSentSnapshot = true;
-      if (!this.queue.closed) this.#emit({ kind: 'bookmark', cursor: this.#cursor() });
+      if (!this.queue.closed) this.#emitBookmark();
     } catch (error) {
       // After a drop the snapshot stays without its closing bookmark, and `KeyspaceFollower` reports the drop.
       if (await isDropped().catch(() => false)) return;
       this.queue.fail(error instanceof Error ? error : new Error(String(error)));
     }
+  }
+
+  #emitEntry({ key, cell, confirmedBy }: SnapshotEntry): void {
+    const { seen } = this.#options;
+    seen.recordRead(key, cell);
+    this.#progress.raiseHorizon(newestTimeUs(cell));
+    const state = { key, cell: seen.lastEmitted(key) ?? cell, confirmedBy };
+    this.#emit({ kind: 'changed', cursor: this.#cursor(), ...state });
   }
 
   /** Processes the inbox in order, synchronously unless a step needs a lookup. */
@@ -251,16 +286,30 @@ export class Subscription<T> implements Subscriber {
     });
   }
 
-  #apply(step: FeedStep): Promise<void> | undefined {
+  /** `isPast` is true for a change from catch-up. */
+  #apply(step: FeedStep, isPast = false): Promise<void> | undefined {
     if (step.kind === 'gap') {
       this.#progress.advance(step);
       this.#emitGap(step.reason);
       return undefined;
     }
+    if (this.#query) return this.#applyToQuery(this.#query, step, isPast);
     const { seen } = this.#options;
     const result = seen.offer(step.replica, step.change.key, step.change);
     if (result.kind === 'lookup') return this.#lookUp(step);
     this.#emitOffered(step, result);
+    return undefined;
+  }
+
+  #applyToQuery(query: LiveQuery, step: FeedStep & { kind: 'change' }, isPast: boolean) {
+    const { replica, change } = step;
+    const report = (concern: Concern): void => {
+      this.#progress.advance(step);
+      if (!this.queue.closed) query.report(replica, change, concern, isPast);
+    };
+    const concern = withPauses(this.#options.clock, () => query.concernOf(change));
+    if (concern instanceof Promise) return concern.then(report, () => this.#emitGap('unread'));
+    report(concern);
     return undefined;
   }
 
@@ -309,11 +358,7 @@ export class Subscription<T> implements Subscriber {
       if (!this.#isCoveredByGap) this.#emitGap('unread');
       return;
     }
-    if (!current.isComplete) this.#progress.raiseHorizon(this.#options.clock.nowMs() * 1000);
-    if (!current.isComplete && this.#evictionsAtWarning !== seen.evictions) {
-      this.#evictionsAtWarning = seen.evictions;
-      this.#emit({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
-    }
+    if (!current.isComplete) this.#warnOfOlderStates();
     const newState = seen.recordRead(key, current.cell);
     if (newState) {
       this.#progress.raiseHorizon(newestTimeUs(newState));
@@ -324,6 +369,14 @@ export class Subscription<T> implements Subscriber {
     this.#emitOffered(step, seen.offer(step.replica, key, { cell, expired, isAfterLookup: true }));
   }
 
+  #warnOfOlderStates(): void {
+    const { seen, clock } = this.#options;
+    this.#progress.raiseHorizon(clock.nowMs() * 1000);
+    if (this.#evictionsAtWarning === seen.evictions) return;
+    this.#evictionsAtWarning = seen.evictions;
+    this.#emit({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
+  }
+
   #emit(message: FeedMessage): void {
     const seenMs = this.#options.clock.monotonicMs();
     const item = toQueueItem(message, () => this.#toEvent(message, seenMs));
@@ -332,7 +385,13 @@ export class Subscription<T> implements Subscriber {
 
   #toEvent(message: FeedMessage, seenMs?: number): T | Promise<T> {
     this.#lastDeliveredCursor = message.cursor;
-    return this.#options.toEvent(message, seenMs);
+    const { toEvent } = this.#options;
+    const query = this.#query;
+    const preparing = message.kind === 'gap' && query?.prepare();
+    if (!query || !preparing) return toEvent(message, seenMs);
+    return preparing.then(() =>
+      toEvent({ ...message, cursor: query.withStaleTime(message.cursor) }),
+    );
   }
 
   #emitGap(reason: string): void {
@@ -345,6 +404,7 @@ export class Subscription<T> implements Subscriber {
   #resetSeen(): void {
     const { clock, seen } = this.#options;
     this.#skipped = undefined;
+    this.#query?.reset();
     this.#progress.raiseHorizon(seen.clear(clock.nowMs() * 1000));
   }
 
@@ -359,19 +419,26 @@ export class Subscription<T> implements Subscriber {
     this.queue.replace(toQueueItem(message, () => this.#toEvent(message)));
   }
 
+  /** During a snapshot, the client would take a bookmark for its end. */
+  #emitBookmark(): void {
+    const { isStalled } = this.#stalls;
+    if (this.#hasSentSnapshot) this.#emit({ kind: 'bookmark', cursor: this.#cursor(), isStalled });
+  }
+
   #scheduleBookmark(): void {
     this.#cancelBookmark = this.#options.bookmarks.schedule(this.#onBookmarkDue);
   }
 
   readonly #onBookmarkDue = (): void => {
     if (this.queue.closed) return;
-    const isQuiet = this.queue.length === 0 && this.#hasSentSnapshot;
-    if (isQuiet) this.#emit({ kind: 'bookmark', cursor: this.#cursor() });
+    if (this.queue.length === 0) this.#emitBookmark();
     this.#scheduleBookmark();
   };
 
   #close(): void {
     this.#cancelBookmark?.();
+    this.#stalls.close();
+    this.#query?.close();
     this.#options.hub.detach(this);
     this.#options.seen.close();
     [this.#inbox, this.#buffered] = [[], []];
@@ -384,7 +451,7 @@ export class Subscription<T> implements Subscriber {
   #cursor(exactReplica?: string): FeedCursor {
     const { clock, subscribedAtMs, hub, epoch, seen } = this.#options;
     const isIdle = this.#inbox.length === 0 && !this.#busy;
-    return this.#progress.cursor({
+    this.#lastCursor = this.#progress.cursor({
       replicas: this.holders.replicas,
       nowMs: clock.nowMs(),
       epoch: epoch(),
@@ -393,5 +460,6 @@ export class Subscription<T> implements Subscriber {
       dispatched: (replica) =>
         isIdle && replica !== exactReplica ? hub.dispatchedPosition(replica) : undefined,
     });
+    return this.#query?.holdBack(this.#lastCursor) ?? this.#lastCursor;
   }
 }

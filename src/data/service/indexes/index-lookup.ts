@@ -99,11 +99,11 @@ export function indexesNeedingAgreement(
  * Returns the entry's position in a selection, or undefined if it does not match. A key in conflict matches if any of
  * its siblings does. In a MERGE keyspace, only the merged document counts.
  */
-export function entryPosition(
-  selection: Selection,
-  { keyspace, key, live }: Entry,
-): string | undefined {
+export function entryPosition(selection: Selection, entry: Entry): string | undefined {
+  return positionIn(selection, entry.key, indexedValues(entry));
+}
+
+export function indexedValues({ keyspace, live }: Entry): readonly string[] {
   const versions = policies[keyspace.conflicts].merges ? live.slice(0, 1) : live;
-  const values = versions.map(({ value }) => value).filter((value) => value !== null);
-  return positionIn(selection, key, values);
+  return versions.map(({ value }) => value).filter((value) => value !== null);
 }

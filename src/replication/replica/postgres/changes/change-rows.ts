@@ -43,6 +43,10 @@ export function parseChange(row: Row, before: ChangePosition, until: string): Ch
   return expired === true ? { ...change, expired } : change;
 }
 
+export function withRemovedTerms(change: Change, column: unknown): Change {
+  return typeof column === 'string' ? { ...change, removedTerms: column.split('\u0001') } : change;
+}
+
 export function rangeColumns(ranges: readonly KeyRange[]): unknown[] {
   const column = (name: keyof KeyRange): unknown[] => ranges.map((range) => range[name] ?? null);
   return [column('tenant'), column('storageName'), column('from'), column('to')];

@@ -20,6 +20,7 @@ import {
   positionAfter,
   rangeBounds,
   keyFilterColumns,
+  withRemovedTerms,
 } from './change-rows.ts';
 import { detectGap, positionOfHead, unseenTransactions } from './log-position.ts';
 import * as sql from '../statements/change-statements.ts';
@@ -156,7 +157,7 @@ class PostgresChangeSession implements ChangeSession {
       kind: 'page',
       // Filter before decoding: most rows of a busy log are not wanted.
       changes: (wanted ? logged.filter((row) => wanted(parseChangedKey(row))) : logged).map((row) =>
-        parseChange(row, position, until),
+        withRemovedTerms(parseChange(row, position, until), row[8]),
       ),
       more,
       position: more && last ? positionAfter(last, position, until) : { incarnation, seen: until },

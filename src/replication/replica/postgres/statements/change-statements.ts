@@ -6,6 +6,7 @@ import { responder, type Statement } from './statements.ts';
  * `order by seq limit n`, the planner may walk the whole log by primary key.
  */
 const columns = 'seq, tenant, keyspace, key, siblings, context, outcomes, expired';
+const pageColumns = `${columns}, removed_terms`;
 
 const inRanges = `exists (
         select 1 from unnest($1::text[], $2::text[], $3::text[], $4::text[]) as f (tenant, keyspace, lo, hi)
@@ -24,10 +25,15 @@ const isSubscribed = `(
         or cardinality($1::text[]) > 0 and width_bucket(c.tenant || E'\\x01' || c.keyspace || E'\\x01' || c.key, $1::text[]) % 2 <> 0)`;
 
 /** Applies a byte limit to a page, always keeping the first row. `found` is the row count before the cut. */
-const cutAtBytes = (rows: string, direction: 'asc' | 'desc', bytes: string): string => `
+const cutAtBytes = (
+  rows: string,
+  direction: 'asc' | 'desc',
+  bytes: string,
+  size = 'octet_length(r.siblings)',
+): string => `
       select p.* from (
         select r.*, count(*) over () as found,
-          sum(octet_length(r.siblings)) over (order by r.seq ${direction}) - octet_length(r.siblings) as bytes_before
+          sum(${size}) over (order by r.seq ${direction}) - (${size}) as bytes_before
         from (${rows}) r
       ) p where p.bytes_before < ${bytes}`;
 
@@ -36,12 +42,12 @@ const topXid = `(select top.xid::text from changes top order by top.xid desc lim
 
 /** Joins a page to the log's head, so even an empty page returns one row. An idle poll costs one index probe. */
 const page = (rows: string): string => `
-    select n.snapshot, n.incarnation, n.trimmed, n.top, w.found, w.seq, w.tenant, w.keyspace, w.key, w.siblings, w.context, w.outcomes, w.expired
+    select n.snapshot, n.incarnation, n.trimmed, n.top, w.found, w.seq, w.tenant, w.keyspace, w.key, w.siblings, w.context, w.outcomes, w.expired, w.removed_terms
     from (
       select pg_current_snapshot()::text as snapshot, r.incarnation::text as incarnation, t.xid::text as trimmed,
         ${topXid} as top
       from replica r cross join changes_trimmed t
-    ) n left join lateral (${cutAtBytes(rows, 'asc', '$6')}
+    ) n left join lateral (${cutAtBytes(rows, 'asc', '$6', 'octet_length(r.siblings) + coalesce(octet_length(r.removed_terms), 0)')}
     ) w on true order by w.seq`;
 
 /** Matches the transactions that were unfinished at the position, given its xmax ($7) and xip ($8). */
@@ -51,14 +57,14 @@ const unseen = `(c.xid >= $7::xid8 or c.xid = any($8::xid8[]))`;
 export const firstPage: Statement = {
   name: 'quorate_changes_first',
   text: page(
-    `select ${columns} from changes c where ${unseen} and ${isSubscribed} order by seq + 0 limit $5`,
+    `select ${pageColumns} from changes c where ${unseen} and ${isSubscribed} order by seq + 0 limit $5`,
   ),
 };
 
 /** Reads the first page of a window that ends at the snapshot $9. */
 export const firstPageUntil: Statement = {
   name: 'quorate_changes_first_until',
-  text: page(`select ${columns} from changes c
+  text: page(`select ${pageColumns} from changes c
         where ${unseen} and pg_visible_in_snapshot(c.xid, $9::pg_snapshot) and ${isSubscribed} order by seq + 0 limit $5`),
 };
 
@@ -68,7 +74,7 @@ export const firstPageUntil: Statement = {
  */
 export const nextPage: Statement = {
   name: 'quorate_changes_next',
-  text: page(`select ${columns} from changes c
+  text: page(`select ${pageColumns} from changes c
         where c.seq > $9 and not pg_visible_in_snapshot(c.xid, $7::pg_snapshot)
           and pg_visible_in_snapshot(c.xid, $8::pg_snapshot) and ${isSubscribed} order by c.seq limit $5`),
 };

@@ -2,18 +2,19 @@ import { backoffMs } from '../../../base/runtime/backoff.ts';
 import type { Cancel, Clock } from '../../../base/runtime/clock.ts';
 import type { Limiter } from '../../../base/runtime/limiter.ts';
 import type { FeedCursor } from '../resume/feed-cursor.ts';
-import type { KeyState } from './query-reader.ts';
+import type { Cell } from '../../../replication/causality/cell.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
 
 export interface PendingReadsOptions {
   readonly clock: Clock;
   readonly limiter: Limiter;
   readonly delayMs: number;
-  readonly read: (key: string) => Promise<KeyState>;
+  /** Returns undefined if it fails. */
+  readonly read: (key: string) => Promise<Cell | undefined>;
   /** Merges what `onRead` will need, and may pause. Until it returns, the key stays pending. */
-  readonly prepare: (key: string, state: KeyState) => unknown;
+  readonly prepare: (key: string, state: Cell) => unknown;
   /** `state` is undefined if the read failed. It is then tried again. */
-  readonly onRead: (key: string, state: KeyState | undefined) => void;
+  readonly onRead: (key: string, state: Cell | undefined) => void;
 }
 
 interface PendingRead {
@@ -45,8 +46,8 @@ export class PendingReads {
     this.#options = options;
   }
 
-  get size(): number {
-    return this.#reads.size;
+  has(key: string): boolean {
+    return this.#reads.has(key);
   }
 
   /** A cursor that leads back to every pending key. No event may have a later one. */
@@ -84,6 +85,10 @@ export class PendingReads {
     const read = this.#reads.get(key);
     if (read?.isRequired) read.hasNewReport = false;
     else this.#reads.delete(key);
+  }
+
+  clear(): void {
+    this.#reads.clear();
   }
 
   close(): void {
@@ -131,7 +136,7 @@ export class PendingReads {
   async #read(key: string, read: PendingRead): Promise<boolean> {
     const { clock, delayMs, prepare, onRead } = this.#options;
     read.hasNewReport = false;
-    const state = await this.#options.read(key).catch(() => undefined);
+    const state = await this.#options.read(key);
     return withPauses(clock, () => {
       if (this.#reads.get(key) !== read) return true;
       if (state) {

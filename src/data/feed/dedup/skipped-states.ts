@@ -1,8 +1,7 @@
 import type { Cell } from '../../../replication/causality/cell.ts';
 import { hasSameVersions } from '../../../replication/transactions/lock-changes.ts';
-import type { SeenKeys } from '../dedup/seen-keys.ts';
-import { cellSize } from '../subscription/contract.ts';
-import type { Update } from './contract.ts';
+import type { SeenKeys } from './seen-keys.ts';
+import { cellSize, type Update } from '../subscription/contract.ts';
 
 /**
  * Collects the matching states that a later state replaces before the query sends them. The client's own `find` may

@@ -1,10 +1,19 @@
 import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
 import type { Cancel, Clock } from '../../../base/runtime/clock.ts';
-import type { Entry } from '../../service/store.ts';
+import type { Entry, RangeResult } from '../../service/store.ts';
+import type { Limiter } from '../../../base/runtime/limiter.ts';
+
+export interface ExpiryScan {
+  readonly limiter: Limiter;
+  /** Reads the query's matches, in pages of this size. */
+  readonly read: (first: number) => AsyncIterable<RangeResult>;
+}
 
 export interface ExpiriesOptions {
   readonly clock: Clock;
-  readonly maxKeys: number;
+  readonly limits: Readonly<Record<'maxKeys' | 'maxScannedKeys' | 'maxStaleMs', number>>;
+  /** Set if keys can have siblings. */
+  readonly scan: ExpiryScan | undefined;
   /** Called at each check until the key is watched again or unwatched. */
   readonly onExpired: (key: string) => void;
   /** Called instead of `onExpired` if a sibling of a key that is not tracked may have expired. */
@@ -13,10 +22,11 @@ export interface ExpiriesOptions {
 
 /** Each check scans all keys, so checks are spaced out. The upper limit allows for a wall clock that jumps. */
 const checkMs = { min: 100, max: 60_000 };
+const pageSize = 500;
 
 /**
- * Times the expiries of a live query's keys, because the logs miss some. A replica logs an expiry only when the whole
- * cell has expired, and not at all if a write replaces the cell first.
+ * Times the expiries of a live query's keys, because a replica logs an expiry only when the whole cell has expired.
+ * A key can leave before that, with one of its siblings.
  */
 export class Expiries {
   readonly #options: ExpiriesOptions;
@@ -26,6 +36,9 @@ export class Expiries {
   #cancel: Cancel | undefined;
   #isRunning = false;
   #isChecking = false;
+  #isClosed = false;
+  #needsScan = true;
+  #isScanIncomplete = false;
 
   constructor(options: ExpiriesOptions) {
     this.#options = options;
@@ -33,24 +46,31 @@ export class Expiries {
 
   /** No unreported expiry is before this time (ms since 1970). Infinity if there is none. */
   get nextMs(): number {
-    return this.#nextMs;
+    return this.#isScanIncomplete ? 0 : this.#nextMs;
   }
 
   watch({ key, cell, live }: Entry): void {
     const atMs = Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs));
     this.#expiresAtMs.delete(key);
     if (atMs === Infinity) return;
-    if (this.#expiresAtMs.size < this.#options.maxKeys) this.#expiresAtMs.set(key, atMs);
-    // A query with this many keys follows the whole keyspace, so the logs cover the expiry of a whole cell.
+    if (this.#expiresAtMs.size < this.#options.limits.maxKeys) this.#expiresAtMs.set(key, atMs);
     else if (atMs < (deletedAtMs(cell) ?? Infinity))
       this.#untrackedAtMs = Math.min(this.#untrackedAtMs, atMs);
     if (atMs < this.#nextMs) this.#schedule(atMs);
   }
 
-  /** Calls `onUntracked` at this time (ms since 1970) at the latest. */
-  watchUntracked(atMs: number): void {
-    this.#untrackedAtMs = Math.min(this.#untrackedAtMs, atMs);
-    if (atMs < this.#nextMs) this.#schedule(atMs);
+  /** Finds the siblings that will expire, at the start and after `clear`. If it cannot, `onUntracked` follows. */
+  load(): Promise<void> | undefined {
+    const { scan, clock, limits } = this.#options;
+    if (!scan || !this.#needsScan) return undefined;
+    [this.#needsScan, this.#isScanIncomplete] = [false, true];
+    const finish = (isComplete: boolean): void => {
+      this.#isScanIncomplete = !isComplete;
+      if (isComplete) return;
+      this.#untrackedAtMs = Math.min(this.#untrackedAtMs, clock.nowMs() + limits.maxStaleMs);
+      this.#scheduleNext();
+    };
+    return scan.limiter.run(() => this.#watchSiblings(scan)).then(finish, () => finish(false));
   }
 
   /** `nowMs` is ahead of the clock if a replica has reported the expiry first. */
@@ -67,10 +87,28 @@ export class Expiries {
   }
 
   close(): void {
-    this.#isRunning = false;
+    [this.#isRunning, this.#isClosed] = [false, true];
+    this.clear();
+  }
+
+  clear(): void {
     this.#expiresAtMs.clear();
-    this.#untrackedAtMs = Infinity;
-    this.#cancel?.();
+    [this.#untrackedAtMs, this.#needsScan] = [Infinity, true];
+    this.#schedule(Infinity);
+  }
+
+  /** Returns whether it has read every match. */
+  async #watchSiblings(scan: ExpiryScan): Promise<boolean> {
+    if (this.#isClosed) return false;
+    const { maxScannedKeys } = this.#options.limits;
+    let count = 0;
+    for await (const { edges, hasNextPage } of scan.read(Math.min(pageSize, maxScannedKeys))) {
+      for (const { entry } of edges)
+        if (entry.live.length > 1 && !this.#expiresAtMs.has(entry.key)) this.watch(entry);
+      count += edges.length;
+      if (count + Number(hasNextPage) > maxScannedKeys) return false;
+    }
+    return true;
   }
 
   #schedule(atMs: number): void {

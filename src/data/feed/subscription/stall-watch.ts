@@ -1,0 +1,54 @@
+import type { Cancel, Clock } from '../../../base/runtime/clock.ts';
+import { majority } from '../../../replication/placement/quorum.ts';
+import type { Holders } from '../keyspaces/holders.ts';
+import type { FeedLevel } from './feed-level.ts';
+
+/** A tail that has only lost its connection is back within this time. */
+const checkMs = 2_000;
+
+/** Notices when a subscription reaches too few replicas to deliver changes, and when that ends. */
+export class StallWatch {
+  isStalled = false;
+  readonly #clock: Clock;
+  readonly #isHealthy: () => boolean;
+  readonly #onChange: () => void;
+  #cancel: Cancel | undefined;
+
+  constructor(clock: Clock, isHealthy: () => boolean, onChange: () => void) {
+    this.#clock = clock;
+    this.#isHealthy = isHealthy;
+    this.#onChange = onChange;
+  }
+
+  /** Call it whenever the subscription may have lost a replica. */
+  check(): void {
+    if (this.#cancel || this.#isHealthy()) return;
+    this.#cancel = this.#clock.after(checkMs, () => {
+      const wasStalled = this.isStalled;
+      this.#cancel = undefined;
+      this.isStalled = !this.#isHealthy();
+      this.check();
+      if (this.isStalled !== wasStalled) this.#onChange();
+    });
+  }
+
+  close(): void {
+    this.#cancel?.();
+  }
+}
+
+/** Returns whether the live replicas can confirm a change of each key. At ONE, they must include one of each majority. */
+export function reachesEnough(
+  { replicas, groups, layouts }: Holders,
+  level: FeedLevel,
+  isLive: (replica: string) => boolean,
+): boolean {
+  if (replicas.every(isLive)) return true;
+  const regional = level === 'EACH_QUORUM' ? layouts.flat(2).map((one) => one.replicas) : [];
+  return [...groups, ...regional].every((group) => {
+    const followed = group.filter((id) => replicas.includes(id));
+    const [all, live] = [followed.length, followed.filter(isLive).length];
+    if (level === 'ONE') return all - live < majority(all);
+    return live >= (level === 'ALL' ? all : majority(all));
+  });
+}
