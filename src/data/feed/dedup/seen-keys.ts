@@ -253,7 +253,8 @@ export class SeenKeys {
       if (isWarmUp) return nothing;
       record.isEmitted = true;
       const emission = {
-        cell: record.emitted,
+        // The client may have read a re-tag, and would ignore the lower revision of the emitted state.
+        cell: this.#options.join(record.confirmed, cell),
         confirmedBy: expiry.reportedBy.size,
         expired: true,
       } as const;

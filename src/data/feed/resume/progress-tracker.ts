@@ -43,6 +43,11 @@ export class ProgressTracker {
       this.#store(replica, { ...initialProgress({ sinceMs: nowMs }), isWarmedUp: true });
   }
 
+  skipToTails(nowMs: number): void {
+    for (const progress of this.#progress.values())
+      progress.resumePoint = progress.target ?? { sinceMs: nowMs };
+  }
+
   advance(step: FeedStep): void {
     if (step.kind === 'gap') this.get(step.replica).resumePoint = step.position;
     else if (!step.early) this.get(step.replica).resumePoint = step.change.position;

@@ -89,7 +89,7 @@ export class Subscription<T> implements Subscriber {
 
   /** Resolves once the feed is live and the first bookmark is queued. Returns false if no replica was reachable. */
   async start(readyMs: number, { bookmark = true } = {}): Promise<boolean> {
-    const { hub, after } = this.#options;
+    const { hub, after, clock } = this.#options;
     hub.attach(this);
     const joined = await hub.waitUntilJoined(this, readyMs);
     if (joined > 0 && this.#query) await this.#query.prepare();
@@ -99,6 +99,8 @@ export class Subscription<T> implements Subscriber {
     const gap = openingGap(this.#options) ?? this.#earlyGap;
     // Reuse the old cursor, so that a client that disconnects before the gap gets the gap again.
     if (bookmark) this.#emit({ kind: 'bookmark', cursor: gap && after ? after : this.#cursor() });
+    // The client reads the matches again, so it needs no earlier change.
+    if (gap && this.#query) this.#progress.skipToTails(clock.nowMs());
     if (gap) this.#emitGap(gap);
     this.#query?.start();
     this.#stalls.check();
