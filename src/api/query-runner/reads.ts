@@ -173,7 +173,7 @@ export class QueryReads {
     {
       add,
       ...args
-    }: Pick<CountArguments<Entry>, 'queries' | 'upTo'> & {
+    }: Pick<CountArguments<Entry>, 'queries' | 'upTo' | 'alwaysRead'> & {
       add: (query: number, matches: Counted<Entry>) => Exhausted | undefined;
     },
     context: ReadContext,

@@ -31,6 +31,7 @@ export async function countOnReplicas(
 ): Promise<ReadonlyMap<Planned, Summarizer> | Stop> {
   const { deps, model, reads, reports, budget } = run;
   const { aggregates, groupBy, upTo } = request;
+  const alwaysRead = [...(request.pending ?? [])];
   const done = new Map<Planned, Summarizer>();
   const field = groupBy && groupedField(run, groupBy);
   if (aggregates.length > 0 || (groupBy && !field)) return done;
@@ -51,8 +52,9 @@ export async function countOnReplicas(
       return fits ? undefined : outOfMemory;
     };
     const queries = some.map(({ query }) => query);
+    budget.spend(countedWeight * alwaysRead.length * some.length, 0);
     const counted = await reads.count(
-      { queries, upTo, add },
+      { queries, upTo, alwaysRead, add },
       { model, isRelated: false, omitValues: true, asked: report.replicas },
     );
     if (isStop(counted)) return counted;
@@ -71,13 +73,14 @@ function addMatches(
   { count, groups, entries }: Counted<Entry>,
   field: Field | undefined,
 ): boolean {
-  summarizer.addCount(field ? count : count + entries.length);
+  summarizer.addCount(count);
+  if (!field)
+    return entries.every(({ key }) => summarizer.add({ id: key, values: {} }) !== undefined);
   return (
-    !field ||
-    (groups
+    groups
       .entries()
       .every(([value, records]) => summarizer.addToGroup([toScalar(run, field, value)], records)) &&
-      entries.every((entry) => summarizer.add(toRow(run.model.shape, entry)) !== undefined))
+    entries.every((entry) => summarizer.add(toRow(run.model.shape, entry)) !== undefined)
   );
 }
 

@@ -75,6 +75,16 @@ export interface SummaryRequest {
   readonly upTo?: number | undefined;
   /** The lists of these groups to return. */
   readonly groupLists?: readonly GroupList[] | undefined;
+  /** If set, the result has an `inclusion` for these IDs. */
+  readonly pending?: ReadonlySet<string> | undefined;
+}
+
+/** The facts that a client needs to apply its own changes to a summary. */
+export interface Inclusion {
+  /** The `pending` records that were counted, each with its ID and the values that were aggregated or grouped. */
+  readonly records: readonly Readonly<Record<string, unknown>>[];
+  /** The number of matches that have a value, for each aggregated field. */
+  readonly sizes?: Readonly<Record<string, number>>;
 }
 
 /** An order of groups, and the number to return. */
@@ -100,4 +110,5 @@ export interface Group extends Summary {
 export interface GroupedSummary extends Summary {
   /** One for each of the request's `groupLists`, in order. */
   readonly groupLists: readonly (readonly Group[])[];
+  readonly inclusion?: Inclusion;
 }

@@ -1,5 +1,6 @@
 import { StoreError } from '../../base/errors.ts';
 import { addDecimals, divideDecimal, isDecimal } from '../../base/json/decimal.ts';
+import { detached } from '../../base/runtime/detached.ts';
 import type { Field, RecordShape } from '../models/model.ts';
 import { collationOf, comparable, compareValues } from './collation.ts';
 import { valueAt, type Row } from './matches.ts';
@@ -8,6 +9,7 @@ import type {
   Collation,
   GroupedSummary,
   GroupList,
+  Inclusion,
   Path,
   Scalar,
   Summary,
@@ -19,8 +21,8 @@ import type { SortKey } from './sort-order.ts';
 export const maxGroups = 1_000;
 /** The decimal places of an exact average, unless its values have more. */
 const averageScale = 20;
-/** The approximate memory of a group and of each of its aggregates, without their text. */
-const [groupBytes, accumulatorBytes] = [400, 300];
+/** The approximate memory of a group, each of its aggregates and a pending record, without their text. */
+const [groupBytes, accumulatorBytes, includedBytes] = [400, 300, 100];
 
 export interface SummarizerLimits {
   /** The number of groups to choose from, if every list has `first`. */
@@ -43,6 +45,7 @@ export class Summarizer {
   readonly #collations: readonly Collation[];
   readonly #total: Totals;
   readonly #groups = new Map<string, OpenGroup>();
+  readonly #included: Inclusion['records'][number][] = [];
   /** True if a list has every group, so that `maxGroups` also limits the groups that are counted. */
   readonly #listsAll: boolean;
 
@@ -61,6 +64,7 @@ export class Summarizer {
    */
   add(row: Row): number | undefined {
     this.#total.add(row);
+    if (this.#request.pending?.has(row.id) && !this.#include(row)) return undefined;
     const keys = this.#keysOf(row);
     for (const key of keys) {
       const group = this.#groupOf(key);
@@ -97,7 +101,19 @@ export class Summarizer {
       orders.set(name, sorted);
       return sorted.slice(0, list.first).map(({ key, totals }) => ({ key, ...totals.result() }));
     });
-    return { ...this.#total.result(), count: this.count, groupLists };
+    const summary = { ...this.#total.result(), count: this.count, groupLists };
+    const { pending, aggregates } = this.#request;
+    if (!pending) return summary;
+    const sizes = aggregates.length > 0 && { sizes: this.#total.sizes() };
+    return { ...summary, inclusion: { records: this.#included, ...sizes } };
+  }
+
+  #include(row: Row): boolean {
+    const { aggregates, groupBy = [] } = this.#request;
+    const paths = [...aggregates.map(({ path }) => path), ...groupBy];
+    const values = Object.fromEntries(paths.map((path) => [path.join(), valueAt(row, path)]));
+    this.#included.push({ ...values, id: detached(row.id) });
+    return this.#limits.hold(2 * JSON.stringify(values).length + includedBytes);
   }
 
   #groupOf(key: SortKey): OpenGroup | undefined {
@@ -183,13 +199,14 @@ interface Accumulator {
 }
 
 class Totals {
-  readonly #parts: readonly { path: Path; accumulator: Accumulator }[];
+  readonly #parts: readonly { path: Path; accumulator: Accumulator; size: number }[];
   #textLength = 0;
   count = 0;
 
   constructor(shape: RecordShape, aggregates: readonly Aggregate[]) {
     this.#parts = aggregates.map(({ operator, path }) => ({
       path,
+      size: 0,
       accumulator: createAccumulator(operator, collationAt(shape, path)),
     }));
   }
@@ -199,12 +216,20 @@ class Totals {
     const before = this.#textLength;
     this.count += 1;
     this.#textLength = 0;
-    for (const { path, accumulator } of this.#parts) {
+    for (const part of this.#parts) {
+      const { path, accumulator } = part;
       const value = valueAt(row, path);
-      if (value !== null) accumulator.add(value as Scalar);
+      if (value !== null) {
+        accumulator.add(value as Scalar);
+        part.size += 1;
+      }
       this.#textLength += accumulator.textLength?.() ?? 0;
     }
     return this.#textLength - before;
+  }
+
+  sizes(): Record<string, number> {
+    return Object.fromEntries(this.#parts.map(({ path, size }) => [path.join(), size]));
   }
 
   result(): Summary {

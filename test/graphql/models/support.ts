@@ -163,7 +163,8 @@ export function clientOf(schema, services) {
         await (options?.compiled ? executeCompiled(args, options) : execute(args)),
       );
       args.contextValue.responseReservation.release();
-      return { ...reply, sessions: args.contextValue.outgoing.sessions };
+      const { outgoing, reply: quorate } = args.contextValue;
+      return { ...reply, sessions: outgoing.sessions, quorate };
     },
     /** Subscribes. `next()` returns the next reply that has more than `__typename: "FeedBookmark"`. */
     async follow(query, options) {

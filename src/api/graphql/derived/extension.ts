@@ -3,9 +3,11 @@ import { badInput } from '../../../base/errors.ts';
 import { withExtension } from '../execution/plain-result.ts';
 import { invalidMember } from './invalid-member.ts';
 import { parseCatalog, parseMeta, parseResume } from './members.ts';
+import { parsePending } from './pending.ts';
 
 /** Each parser gets a member of `extensions.quorate` that is present, and throws `invalidMember` for a bad one. */
 const parsers = {
+  pending: parsePending,
   records(value: unknown): boolean {
     if (typeof value !== 'boolean') throw invalidMember('records', 'a boolean');
     return value;

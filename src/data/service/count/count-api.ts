@@ -28,6 +28,8 @@ export interface CountArguments<Entry> {
   readonly queries: readonly CountQuery[];
   /** A query may end once it has this many matches. */
   readonly upTo?: number | undefined;
+  /** Keys that the replicas leave out, so that each is among the `entries` exactly if it counts. */
+  readonly alwaysRead?: readonly string[] | undefined;
   /** Receives the matches as they are found, so that the store holds none. It may throw. */
   readonly add: (query: number, counted: Counted<Entry>) => void;
   /** Set if rules allow a USER every plain match, but not every key. It decides the matches that had to be read. */

@@ -166,10 +166,12 @@ class Count {
         ),
       );
     }
-    let undecided = (await Promise.all(counting)).flat();
+    // Many parts can leave the same key, which is read once.
+    let undecided = [...Map.groupBy((await Promise.all(counting)).flat(), ([key]) => key).values()];
+    const isWanted = ([, part]: readonly [string, OpenPart]) => this.#wanted(part) > 0;
     const size = Math.min(maxReadKeys, batchSizeOf(keyspace, this.#deps.coordinator));
-    while ((undecided = undecided.filter(([, part]) => this.#wanted(part) > 0)).length > 0)
-      await this.#read(undecided.splice(0, size));
+    while ((undecided = undecided.filter((same) => same.some(isWanted))).length > 0)
+      await this.#read(undecided.splice(0, size).flat());
   }
 
   /** Returns the keys to read. Those of the session are among them, because a quorum may lack their versions. */
@@ -180,7 +182,10 @@ class Count {
     const bounds = { from, to: part.bounds.to };
     const floors =
       options.level.floor === 'none' ? [] : floorsWithin(options.session, { keyspace, bounds });
-    const except = floors.map(({ key }) => key);
+    const named = this.#args.alwaysRead?.filter((key) => isWithin(key, bounds)) ?? [];
+    if (named.length > 0)
+      coordinator.metrics.quorums.inc({ kind: 'count_pending', verdict: 'met' });
+    const except = [...new Set([...floors.map(({ key }) => key), ...named])];
     const { merges } = policies[keyspace.conflicts];
     const query = { limit, maxEntries, terms: part.terms, merges, except };
     const variant = JSON.stringify(query);

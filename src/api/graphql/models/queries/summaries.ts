@@ -3,7 +3,12 @@ import type { FieldNode, GraphQLResolveInfo } from 'graphql';
 import { badInput } from '../../../../base/errors.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import type { Aggregate, Group, GroupList, Path } from '../../../../data/queries/query.ts';
-import type { Summary, SummaryRequest } from '../../../../data/queries/query.ts';
+import type {
+  GroupedSummary,
+  Inclusion,
+  Summary,
+  SummaryRequest,
+} from '../../../../data/queries/query.ts';
 import { maxGroups } from '../../../../data/queries/summarizer.ts';
 import { checkInteger } from '../../../../data/service/request/validation.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
@@ -121,6 +126,7 @@ export type AggregateView = Readonly<Record<Aggregate['operator'], ByField>>;
 
 /** A summary in the shape of the API. */
 export interface SummaryView {
+  readonly inclusion: Inclusion | undefined;
   readonly totalCount: number;
   readonly aggregate: AggregateView;
   readonly groups: readonly {
@@ -141,7 +147,7 @@ const overflowedSum: PropertyDescriptor = {
 
 export function toSummaryView(
   { aggregates, groupBy = [] }: SummaryRequest,
-  summary: Summary,
+  summary: GroupedSummary,
   groups: readonly Group[] = [],
 ): SummaryView {
   const aggregateOf = ({ values }: Summary): AggregateView => {
@@ -159,6 +165,7 @@ export function toSummaryView(
     return view;
   };
   return {
+    inclusion: summary.inclusion,
     totalCount: summary.count,
     aggregate: aggregateOf(summary),
     groups: groups.map((group) => ({

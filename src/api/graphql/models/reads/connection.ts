@@ -1,4 +1,4 @@
-import type { GraphQLResolveInfo } from 'graphql';
+import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
 import { combineReceipts } from '../../../../replication/coordinator/receipt.ts';
 import type { Model, RecordShape } from '../../../../data/models/model.ts';
 import { nameBeside } from '../../../../data/models/names.ts';
@@ -8,7 +8,9 @@ import { joinTokens } from '../../../../data/service/join-tokens.ts';
 import { levels } from '../../../../data/metadata/levels.ts';
 import { checkInteger } from '../../../../data/service/request/validation.ts';
 import type { Call, ClientReceipt, Page } from '../../../../data/service/store.ts';
-import { batched, sourceOnly, withoutInfo } from '../../execution/resolver-inputs.ts';
+import { memoize } from '../../../../base/runtime/memoize.ts';
+import { reportField, reportIds } from '../../derived/pending.ts';
+import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { pageInfoOf } from '../../resolvers/entries.ts';
 import { allOf, toFilter, toOrder } from '../queries/arguments.ts';
@@ -33,6 +35,7 @@ export interface Matches {
 export interface Connection extends Matches {
   readonly nodes: readonly ReturnType<typeof toRecord>[];
   readonly session: string | undefined;
+  readonly call: Call;
 }
 
 /** `origin.session` must cover the matches. */
@@ -42,7 +45,7 @@ export function toConnection(
   origin: RecordOrigin,
 ): Connection {
   const nodes = page?.edges.map(({ entry }) => toRecord(shape, entry, origin)) ?? [];
-  return { page, summaries, nodes, receipt, session: origin.session };
+  return { page, summaries, nodes, receipt, session: origin.session, call: origin.call };
 }
 
 export function pageArguments(args: Arguments): PageArguments {
@@ -126,9 +129,12 @@ export async function readMatches(
     const values = await runner.pages(queries, { ...request.page, prefersUnlisted }, call);
     return { values, sessions: values.map(({ session }) => session) };
   };
+  const pending = request.requests[0] && own[0] && pendingIn(context, info, own[0].model);
   const [pages, ...passes] = await Promise.all([
     request.needsPage ? readPages() : undefined,
-    ...request.requests.map((one) => runner.summaries(queries, { ...one, prefersUnlisted }, call)),
+    ...request.requests.map((one) =>
+      runner.summaries(queries, { ...one, pending, prefersUnlisted }, call),
+    ),
   ]);
   const sessions = new Set(pages?.sessions);
   const values = queries.map((_, parent): Matches => {
@@ -148,6 +154,20 @@ export async function readMatches(
     return { page, summaries, receipt: weakestOf(receipts) };
   });
   return { values, sessions: [...sessions] };
+}
+
+/** Returns the IDs that a model's summaries must report on. An event has no reply to report in. */
+function pendingIn(
+  { preferences, reply }: RequestContext,
+  info: GraphQLResolveInfo,
+  model: string,
+) {
+  const { pending } = preferences.quorate ?? {};
+  if (!pending || !reply || info.operation.operation === OperationTypeNode.SUBSCRIPTION)
+    return undefined;
+  const ids = pending.get(model) ?? new Set<string>();
+  reportIds(reply, model, ids);
+  return ids;
 }
 
 /** The levels can differ if a filter reads several models, each at its own default. */
@@ -178,27 +198,46 @@ function selected<Part>(part: Part | undefined): Part {
   return part;
 }
 
-const summaryOf = ({ summaries }: Connection) => selected(summaries?.values().next().value);
+/** Returns the resolver of a field that shows the summary with this name, or else the first one. */
+function summaryField(
+  pick: (summary: SummaryView, args: Arguments) => unknown,
+  nameOf?: (args: Arguments, info: GraphQLResolveInfo) => string,
+) {
+  const resolve = (
+    { summaries, call }: Connection,
+    args: Arguments,
+    { reply }: RequestContext,
+    info: GraphQLResolveInfo,
+  ) => {
+    const summary = selected(
+      nameOf ? summaries?.get(nameOf(args, info)) : summaries?.values().next().value,
+    );
+    if (reply && summary.inclusion) reportField(reply, info, summary.inclusion, call);
+    return pick(summary, args);
+  };
+  return { resolve };
+}
 
 const sharedResolvers = {
   edges: sourceOnly(({ page, nodes }: Connection) =>
     selected(page).edges.map((edge, index) => ({ edge, node: nodes[index] })),
   ),
   pageInfo: sourceOnly(({ page }: Connection) => pageInfoOf(selected(page))),
-  totalCount: withoutInfo((connection: Connection, args: Arguments) =>
-    Math.min(summaryOf(connection).totalCount, toUpTo(args)),
-  ),
-  aggregate: sourceOnly((connection: Connection) => summaryOf(connection).aggregate),
+  totalCount: summaryField(({ totalCount }, args) => Math.min(totalCount, toUpTo(args))),
+  aggregate: summaryField(({ aggregate }) => aggregate),
 };
 
 export function connectionResolvers(model: Model): FieldResolvers {
-  const groups = batched((connections: readonly Connection[], args) => {
-    const key = groupListName(toGroupBy(model, args['by'], 'by'), toGroupList(args));
-    return Promise.resolve(
-      connections.map(({ summaries }) => selected(summaries?.get(key)).groups),
-    );
-  });
-  return { ...sharedResolvers, groups };
+  // The arguments can be long, and are the same for all parents.
+  const namesOf = memoize<object, Map<unknown, string>>(() => new Map());
+  const nameOf = (args: Arguments, { variableValues, fieldNodes: [node] }: GraphQLResolveInfo) => {
+    const names = namesOf(variableValues);
+    const name =
+      names.get(node) ?? groupListName(toGroupBy(model, args['by'], 'by'), toGroupList(args));
+    names.set(node, name);
+    return name;
+  };
+  return { ...sharedResolvers, groups: summaryField(({ groups }) => groups, nameOf) };
 }
 
 export const edgeResolvers = {

@@ -1,0 +1,124 @@
+import { afterEach, expect, test } from '@jest/globals';
+import { parseExtension } from '../../../src/api/graphql/derived/extension.ts';
+import { segmentLimits } from '../../../src/data/service/count/count-parts.ts';
+import { admin, user, withModels } from '../../graphql/models/support.ts';
+import { withOverrides } from '../../simulation/controls/stores.ts';
+import { runSeed } from '../../support/seed.ts';
+
+const sdl = `type Owner @model @allow(to: [READ], when: "true") { id: ID!  name: String  tasks: TaskConnection! @hasMany(index: "byOwner") }
+  type Task @model @index(name: "byOwner", fields: ["owner", "status"]) @allow(to: [READ], when: "value.owner == auth.sub") {
+    id: ID!  owner: ID!  status: String!  hours: Int
+  }`;
+const open = 'owner: { eq: "ada" }, status: { in: ["todo", "doing"] }';
+const query = `{
+  indexed: tasks(where: { ${open} }) { totalCount }
+  cached: tasks(where: { ${open} }, maxStalenessMs: 1000) { totalCount }
+  scanned: tasks(where: { ${open}, hours: { gt: 0 } }) { totalCount aggregate { sum { hours } } }
+  grouped: tasks(where: { ${open} }) { a: groups(by: status) { count } b: groups(by: hours) { count } }
+  owners { nodes { tasks(where: { ${open} }) { totalCount } } }
+}`;
+const counts = ['indexed', 'cached', 'scanned', 'owners.nodes.0.tasks'].map(
+  (at) => `${at}.totalCount`,
+);
+const naming = (ids) => ({ quorate: parseExtension({ pending: { Task: ids } }) });
+
+const usualLimits = { ...segmentLimits };
+afterEach(() => void Object.assign(segmentLimits, usualLimits));
+
+/** Ada has eight open tasks of one hour each. */
+const withTasks = (cluster, body) =>
+  withModels(
+    sdl,
+    async (context) => {
+      await context.world.sleep(3_000);
+      for (const id of ['ada', 'bob']) await context.put('Owner', id, {});
+      for (const id of 'acegikmo')
+        await context.put('Task', id, { owner: 'ada', status: 'todo', hours: 1 });
+      return body(context);
+    },
+    { cluster: { seed: runSeed, ...cluster } },
+  );
+
+/** Counts while the named tasks change, and returns the distinct results without the reported records. */
+async function remainders(cluster) {
+  Object.assign(segmentLimits, { firstKeys: 3, keys: 6 });
+  const found = new Set();
+  await withTasks(cluster, async ({ world, run, store }) => {
+    const random = world.randomFor('writes');
+    const pick = (items) => items[Math.floor(random.next() * items.length)];
+    const change = async (key) => {
+      await world.sleep(20 * random.next());
+      const value = JSON.stringify({
+        owner: pick(['ada', 'ada', 'bob']),
+        status: pick(['todo', 'doing', 'done']),
+        hours: pick([2, 3]),
+      });
+      await store.put(admin, { keyspace: 'Task', key, value, overwrite: true }, {});
+    };
+    for (let round = 0; round < 12; round++) {
+      const options = {
+        as: pick([admin, user('ada')]),
+        compiled: pick([true, false]),
+        preferences: naming([...'bhp']),
+      };
+      const [{ data, errors, quorate }] = await Promise.all([
+        run(query, options),
+        ...[...'bhp'].map(change),
+      ]);
+      expect(errors).toBeUndefined();
+      const valueAt = (path) => path.split('.').reduce((value, key) => value[key], data);
+      const reported = (path) => quorate.counted.fields[path]?.records ?? [];
+      const total = (items, name) => items.reduce((sum, item) => sum + item[name], 0);
+      for (const path of counts) found.add(valueAt(path) - reported(path).length);
+      for (const path of ['grouped.a', 'grouped.b'])
+        found.add(total(valueAt(path), 'count') - reported(path).length);
+      found.add(data.scanned.aggregate.sum.hours - total(reported('scanned.aggregate'), 'hours'));
+    }
+  });
+  return [...found];
+}
+
+test.each([3, 12])(
+  'a summary reports exactly the named records that it includes, on %i replicas',
+  async (replicas) => {
+    expect(await remainders({ replicas })).toEqual([8]);
+  },
+);
+
+test('control: not if the replicas also count them', async () => {
+  const link = (inner) =>
+    withOverrides(inner, {
+      countRows: (request, options) => inner.countRows({ ...request, except: [] }, options),
+    });
+  expect(await remainders({ link })).not.toEqual([8]);
+});
+
+test('a hidden record is reported like an absent one', () =>
+  withTasks({}, async ({ run, put }) => {
+    const ask = async () => {
+      const text =
+        '{ a: tasks { totalCount } b: tasks { aggregate { max { hours } } } c: tasks { groups(by: status) { count } } }';
+      const { data, quorate } = await run(text, {
+        as: user('ada'),
+        preferences: naming(['a', 'x']),
+      });
+      return { data, quorate };
+    };
+    const before = await ask();
+    await put('Task', 'x', { owner: 'bob', status: 'todo', hours: 9 });
+    expect(await ask()).toEqual(before);
+    expect(before.quorate.counted.fields).toEqual({
+      'a.totalCount': { records: [{ id: 'a' }] },
+      'b.aggregate': { records: [{ id: 'a', hours: 1 }], sizes: { hours: 8 } },
+      'c.groups': { records: [{ id: 'a', status: 'todo' }] },
+    });
+  }));
+
+test('invalid and surplus IDs are left out of the report, and other input is refused', () =>
+  withTasks({}, async ({ run }) => {
+    const ids = ['', '\0', '\ud800', 'x'.repeat(5_000), ...Array(95).fill('a'), '"{,\\', 'c'];
+    const { data, quorate } = await run('{ tasks { totalCount } }', { preferences: naming(ids) });
+    expect([data.tasks.totalCount, quorate.counted.ids]).toEqual([8, { Task: ['a', '"{,\\'] }]);
+    for (const pending of [1, [], { Task: 'a' }, { Task: [1] }])
+      expect(() => parseExtension({ pending })).toThrow(/pending/);
+  }));
