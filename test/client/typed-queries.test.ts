@@ -354,7 +354,7 @@ describe('a count beside its list', () => {
     expect(describeList(page.now.data)).toBe('8 cdefwxyz');
   });
 
-  test('is at least the number of loaded rows if more pages follow', async () => {
+  test('includes the rows that enter if more pages follow', async () => {
     const page = await open(text, { first: 1 });
     await finish(
       page.now.fetchMore({ variables: { after: page.now.data.list.pageInfo.endCursor } }),
@@ -367,10 +367,10 @@ describe('a count beside its list', () => {
       await pass(100);
       seen.push(describeList(page.now.data));
     }
-    expect(seen).toEqual(['4 1cd', '4 12cd', '5 123cd', '6 1234cd']);
+    expect(seen).toEqual(['5 1cd', '6 12cd', '7 123cd', '8 1234cd']);
   });
 
-  test('is the gateway’s once it has settled, even if the feed is behind', async () => {
+  test('has the rows read again if it is ahead of their feed', async () => {
     const page = await open(text);
     await add('x', 99);
     await pass(5_000);
@@ -379,7 +379,7 @@ describe('a count beside its list', () => {
     const query = gql('{ list: tasks(where: { due: { gte: 30 } }) { totalCount } }');
     const { data } = await finish(page.client.query({ query, fetchPolicy: 'network-only' }));
     await pass(5_000);
-    expect([data.list.totalCount, describeList(page.now.data)]).toEqual([6, '6 cdefx']);
+    expect([data.list.totalCount, describeList(page.now.data)]).toEqual([6, '6 cdefxy']);
   });
 });
 

@@ -11,6 +11,7 @@ import { cloneOperation } from '../links/reconnect.ts';
 import type { Watch } from './cache/watches.ts';
 import { applyMore } from '../sync/pages.ts';
 import type { AcceptOptions, Response } from './data/response-reader.ts';
+import { hasSummary } from './data/summary-fields.ts';
 import { findRoundedLiteral } from './documents/rounded-literals.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
 import { deferred } from './exchange.ts';
@@ -40,7 +41,11 @@ export interface Call {
   readonly forward: ApolloLink.ForwardFunction;
   /** Returns the state of the user whom the operation was sent as. */
   readonly models: () => UserModels;
+  /** How often the query has been repeated, because a write that it did not name overlapped one of its counts. */
+  readonly recounts?: number;
 }
+
+const maxRecounts = 3;
 
 export function isTyped({ catalog }: UserModels, operation: Operation): boolean {
   return (
@@ -69,6 +74,8 @@ export function sendOperation(call: Call): Observable<Result> {
     sent.variables = withoutReadOnlyMembers(before, request);
   const isFresh = isTyped(before, operation) && rereadsLiveList(before, operation);
   if (isFresh) bypassGatewayCache(sent);
+  if (operationType === OperationTypeNode.QUERY && hasSummary(selectedFields(operation)))
+    extendOperation(sent, { pending: before.summaries.pending() });
   const startedAt = before.data.tick();
   let version = 0;
   operation.setContext({ quorateOnSchemaVersion: (served: number) => (version = served) });
@@ -157,14 +164,18 @@ interface Exchange {
 const sourceKinds = { query: 'read', mutation: 'write', subscription: 'event' } as const;
 
 function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange): Step {
-  const { operation } = call;
+  const { operation, recounts = 0 } = call;
   const models = call.models();
   const kind = sourceKinds[operation.operationType];
   const lists = new Set<ModelList>();
   const pages = appendingPages(models, operation);
+  const inherited = inheritedLevel(operation, operation.getContext(), 'read');
+  let overlaps = 0;
   const records = models.accept(request, response, {
     kind,
     startedAt: kind === 'event' ? models.data.tick() : startedAt,
+    level: inherited,
+    onOverlap: recounts < maxRecounts ? () => overlaps++ : undefined,
     ...pages,
     onPage(list, page, spec) {
       lists.add(list);
@@ -176,6 +187,7 @@ function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange)
     markStaleLists(models.data, request, { startedAt, records, lists });
   if (kind === 'read' && response.errors)
     unloadLists(models, request, (key) => isDeniedAt(response, key));
+  if (kind === 'read' && overlaps > 0) return sendOperation({ ...call, recounts: recounts + 1 });
   const finish = (): Observable<Result> => {
     models.publish();
     return just(withoutAdditions(response, operation));
@@ -183,7 +195,6 @@ function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange)
   const doubted = [...records].filter(({ isInDoubt }) => isInDoubt);
   // `denialLink` expects errors to reach Apollo without a delay.
   if (kind !== 'read' || doubted.length === 0 || response.errors?.length) return finish();
-  const inherited = inheritedLevel(operation, operation.getContext(), 'read');
   const levels = selectedFields(operation)
     .filter(({ name }) => models.catalog.root('query', name))
     .map(({ args }) => args['consistency'] ?? inherited);

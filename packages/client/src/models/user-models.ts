@@ -79,7 +79,8 @@ export class UserModels implements PolicySource {
       source: new ModelSource(this),
       maxSubscriptions,
       publish: () => {
-        this.publish();
+        if (this.#updateDemand() && !this.summaries.mustWait(this.demand.summaryFields.keys()))
+          this.#writer.publish(this.data.takeChanges());
         return this.isActive ? this.demand : undefined;
       },
       onEvicted: (evicted) => this.#writer.evict(evicted),
@@ -88,7 +89,7 @@ export class UserModels implements PolicySource {
     });
     this.data = this.#engine.data;
     this.demand = new ModelDemand(this);
-    this.summaries = new Summaries(this.data, this.edits);
+    this.summaries = new Summaries(this);
     this.#writer = new CacheWriter(deps.cache, this.data, this.provisional, this.summaries);
   }
 
@@ -196,7 +197,12 @@ export class UserModels implements PolicySource {
 
   /** Brings Apollo's cache up to date now. */
   publish(): void {
-    if (!this.isActive || !this.source.current) return;
+    if (this.#updateDemand()) this.#writer.publish(this.data.takeChanges());
+  }
+
+  /** Returns false if nothing may be shown. */
+  #updateDemand(): boolean {
+    if (!this.isActive || !this.source.current) return false;
     const { data, edits, provisional } = this;
     const demand = (this.demand = new ModelDemand(this));
     const { watches, isLiveByDefault } = this.#deps;
@@ -218,7 +224,7 @@ export class UserModels implements PolicySource {
       list.isProvisional = false;
       data.listChanged(list);
     }
-    this.#writer.publish(data.takeChanges());
+    return true;
   }
 
   /** Writes everything to Apollo's cache again. */

@@ -40,7 +40,7 @@ export function applyMore<Value>(data: SyncData<Value>, list: ListState<Value>, 
 
 /** The application's read may be stale. Revisions correct that in other lists, but not in what only a gateway computes. */
 function distrust<Value>(data: SyncData<Value>, list: ListState<Value>): void {
-  if (list.spec.dependsOn) list.staleAt = data.tick();
+  if (list.spec.dependsOn && !list.spec.isSummary) list.staleAt = data.tick();
 }
 
 /** Appends a page. Unless it `advances` the edge, it lies within the loaded part. */

@@ -34,6 +34,8 @@ export class RecordState<Value> {
   tombstone: Value | undefined;
   revision = '';
   changedAt = 0;
+  /** When an event or a write last changed the record, rather than a read. */
+  reportedAt = 0;
   /** The start of the last request that returned the known state. Zero if only a cache has. */
   confirmedAt = 0;
   /** When the last response or event mentioned the record, in Unix milliseconds. */
@@ -233,8 +235,9 @@ export class RecordState<Value> {
     if (revision !== undefined) this.#isRevisionSuspect = false;
   }
 
-  #confirm(isChanged: boolean, { startedAt, receivedAt }: Evidence): void {
+  #confirm(isChanged: boolean, { kind, startedAt, receivedAt }: Evidence): void {
     if (isChanged) this.changedAt = receivedAt;
+    if (isChanged && (kind === 'event' || kind === 'write')) this.reportedAt = receivedAt;
     // A late response says nothing about the time since it was requested.
     this.confirmedAt = isChanged ? startedAt : Math.max(this.confirmedAt, startedAt);
   }

@@ -1,11 +1,13 @@
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { backoffMs, withJitter } from '../backoff.ts';
 import { asError, hasCode } from '../errors.ts';
 import type { RereadLevel } from '../links/named-level.ts';
-import { retryAfterMsOf } from '../links/retry-policy.ts';
+import { isTransientWriteError, retryAfterMsOf } from '../links/retry-policy.ts';
 import { scheduleRetry } from '../network.ts';
 import type { Position } from './index-order.ts';
 import { edgeAfter, type ListState } from './list-state.ts';
 import { applyDenial, applyNextPage, applyReread, missingFrom } from './pages.ts';
+import { Probe } from './probe.ts';
 import type { RecordState } from './record-state.ts';
 import type { ListSpec, Page, Row } from './list-spec.ts';
 import type { Source } from './source.ts';
@@ -36,6 +38,7 @@ export class Rereads<Value> {
   /** Cancels the wait of each owner whose last task failed. */
   readonly #waiting = new Map<Owner<Value>, () => void>();
   readonly #failures = new Map<Owner<Value>, number>();
+  readonly #probe = new Probe(backoff);
   /** The start of the quorum read of each record that is in flight. */
   readonly #verifying = new Map<RecordState<Value>, number>();
   /** When each collection's last round started, in Unix milliseconds. */
@@ -134,6 +137,7 @@ export class Rereads<Value> {
 
   /** Ends the backoff of one list, or of everything. */
   wake(list?: ListState<Value>): void {
+    if (!list) this.#probe.resumeAll();
     for (const owner of list ? [list] : [...this.#waiting.keys()]) {
       this.#waiting.get(owner)?.();
       this.#waiting.delete(owner);
@@ -279,7 +283,7 @@ export class Rereads<Value> {
         throw error;
       }
       if (!isLatest()) return;
-      this.#failures.delete(owner);
+      if (this.#failures.delete(owner)) this.#probe.resumeAll();
       onEnd?.();
     });
     return done;
@@ -299,11 +303,15 @@ export class Rereads<Value> {
     const failures = this.#failures.get(owner) ?? 0;
     this.#failures.set(owner, failures + 1);
     const delayMs = retryAfterMsOf(error) + withJitter(backoffMs(failures, backoff));
-    const cancel = scheduleRetry(delayMs, () => {
+    const resume = (): void => {
       this.#waiting.delete(owner);
       this.#deps.schedule();
-    });
-    this.#waiting.set(owner, cancel);
+    };
+    const isOutage =
+      !CombinedGraphQLErrors.is(error) &&
+      isTransientWriteError(error) &&
+      retryAfterMsOf(error) === 0;
+    this.#waiting.set(owner, isOutage ? this.#probe.wait(resume) : scheduleRetry(delayMs, resume));
   }
 }
 

@@ -1,6 +1,6 @@
 import type { FieldPolicy, InMemoryCache, Reference, TypePolicy } from '@apollo/client';
 import { canonicalStringify } from '@apollo/client/utilities';
-import { noGroupsField, upToOf } from '../data/summaries.ts';
+import { noGroupsField, upToOf } from '../data/summary-fields.ts';
 import { lacksOperand, unsuppliedIn } from '../documents/selections.ts';
 import {
   keyspaceOf,

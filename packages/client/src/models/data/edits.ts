@@ -33,6 +33,18 @@ export interface RecordEdit {
 
 type View = Values | null | undefined;
 
+/** An edit that has been sent, with the states that a gateway may have seen since. */
+interface Attempt {
+  readonly id: string;
+  readonly before: View;
+  readonly after: View;
+  /** When it left the queue, in logical time and in Unix milliseconds. */
+  ended?: { readonly at: number; readonly atMs: number };
+}
+
+/** Longer than any request that may overlap an attempt. */
+const attemptRetentionMs = 120_000;
+
 /** Holds the edits of one user's queued mutations, and applies them to the engine's records. */
 export class PendingEdits implements ValueType<Values> {
   readonly #catalog: () => ModelCatalog;
@@ -40,6 +52,7 @@ export class PendingEdits implements ValueType<Values> {
   readonly #author: () => unknown;
   /** The time that a record's `@createdAt` showed before a gateway confirmed it. */
   readonly #draftTimes = new WeakMap<RecordState<Values>, string | undefined>();
+  readonly #attempts = new Map<RecordEdit, Attempt>();
   #byRecord = new Map<string, RecordEdit[]>();
 
   constructor(catalog: () => ModelCatalog, data: () => SyncData<Values>, author: () => unknown) {
@@ -88,10 +101,19 @@ export class PendingEdits implements ValueType<Values> {
     return this.#byRecord.get(recordKey(collection, id))?.[0]?.counters !== undefined;
   }
 
-  /** Returns the records of a model that have pending edits. */
-  recordsOf(model: string): RecordState<Values>[] {
-    return [...this.#byRecord.values()].flatMap(([edit]) =>
-      edit?.model === model ? [this.#data().record(model, edit.id)] : [],
+  /** Returns the records that have pending edits, in the order of the queue but with sent ones first. */
+  records(model?: string): RecordState<Values>[] {
+    const all = [...this.#byRecord.values()].flatMap(([edit]) =>
+      edit && edit.model === (model ?? edit.model) ? [edit] : [],
+    );
+    all.sort((a, b) => Number(!a.counters) - Number(!b.counters));
+    return all.map((edit) => this.#data().record(edit.model, edit.id));
+  }
+
+  /** Returns the edits of a model that a gateway may have applied after a logical time. */
+  attemptsSince(model: string, time: number): Attempt[] {
+    return [...this.#attempts].flatMap(([edit, attempt]) =>
+      edit.model === model && (attempt.ended?.at ?? Infinity) > time ? attempt : [],
     );
   }
 
@@ -131,6 +153,7 @@ export class PendingEdits implements ValueType<Values> {
       if (edit.kind === 'create')
         this.#draftTimes.set(this.#data().record(edit.model, edit.id), edit.madeAt);
     }
+    this.#updateAttempts(new Set(edits));
     const data = this.#data();
     for (const [edit] of new Map([...previous, ...this.#byRecord]).values())
       if (edit) data.recordChanged(data.record(edit.model, edit.id));
@@ -148,7 +171,25 @@ export class PendingEdits implements ValueType<Values> {
         : this.#data().record(edit.model, edit.id).value;
       const names = countersOf(model, edit);
       edit.counters = Object.fromEntries(names.map((name) => [name, record?.[name]]));
-      before.set(key, this.#withEdit(model, record, edit));
+      const after = this.#withEdit(model, record, edit);
+      before.set(key, after);
+      this.#attempts.set(edit, {
+        id: edit.id,
+        before: edit.kind === 'create' ? (record ?? null) : record,
+        after,
+      });
+    }
+  }
+
+  #updateAttempts(queued: ReadonlySet<RecordEdit>): void {
+    // An earlier page has sent these.
+    for (const edit of queued)
+      if (edit.counters && !this.#attempts.has(edit))
+        this.#attempts.set(edit, { id: edit.id, before: undefined, after: undefined });
+    for (const [edit, attempt] of this.#attempts) {
+      if (queued.has(edit)) continue;
+      attempt.ended ??= { at: this.#data().tick(), atMs: Date.now() };
+      if (Date.now() - attempt.ended.atMs > attemptRetentionMs) this.#attempts.delete(edit);
     }
   }
 

@@ -18,7 +18,9 @@ import {
 import type { Evidence, RecordState } from '../../sync/record-state.ts';
 import type { Page, Row } from '../../sync/list-spec.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
-import { summaryFields, type Summaries } from './summaries.ts';
+import type { Summaries } from './summaries.ts';
+import { summaryFields } from './summary-fields.ts';
+import { summaryResponseOf } from './summary-response.ts';
 
 export interface Response {
   readonly data?: unknown;
@@ -32,6 +34,10 @@ export interface ReaderDeps {
   readonly summaries: Summaries;
   readonly kind: Evidence['kind'];
   readonly startedAt: number;
+  /** The read level of the fields that name none. */
+  readonly level?: unknown;
+  /** See `SummaryRead`. */
+  readonly onOverlap?: (() => void) | undefined;
   /** The records that a query shows as null until they are read. */
   readonly provisional: Set<RecordState<Values>>;
   /** Returns the list that a page belongs to. `rootKey` is the response key of the root field that holds the page. */
@@ -39,7 +45,7 @@ export interface ReaderDeps {
   readonly onPage: (list: ModelList, page: Page, spec: ListSpec) => void;
 }
 
-export type AcceptOptions = Pick<ReaderDeps, 'kind' | 'startedAt'> &
+export type AcceptOptions = Pick<ReaderDeps, 'kind' | 'startedAt' | 'level' | 'onOverlap'> &
   Partial<Pick<ReaderDeps, 'listOf' | 'onPage'>>;
 
 type Path = readonly (string | number)[];
@@ -49,6 +55,7 @@ interface Node {
   readonly value: unknown;
   readonly fields: readonly Selected[];
   readonly path: Path;
+  readonly level: unknown;
 }
 
 const connectionFields = ['__typename', 'nodes', 'edges', 'pageInfo'];
@@ -73,7 +80,7 @@ export class ResponseReader {
 
   /** `fields` are the root fields of the extended document. */
   read(operation: string, fields: readonly Selected[]): void {
-    const top = { value: this.#response.data, fields, path: [] };
+    const top = { value: this.#response.data, fields, path: [], level: this.#deps.level };
     for (const field of fields) {
       const root = this.#deps.catalog.root(operation, field.name);
       if (!root) continue;
@@ -162,7 +169,7 @@ export class ResponseReader {
   }
 
   #readConnection(spec: ListSpec, node: Node): void {
-    const { listOf, onPage, summaries, startedAt } = this.#deps;
+    const { listOf, onPage, summaries, startedAt, onOverlap } = this.#deps;
     if (!node.value) return;
     const summary = node.fields.filter(({ name }) => summaryFields.includes(name));
     const others = node.fields.filter((field) => !summary.includes(field));
@@ -174,7 +181,20 @@ export class ResponseReader {
     const summarySpec = summarySpecOf(spec);
     const list = listOf(summarySpec, String(node.path[0]));
     const extras = node.fields.filter(({ name }) => !connectionFields.includes(name));
-    summaries.accept(list, node.value, hasRows ? summary : extras, startedAt);
+    const read = summaryResponseOf(spec.selection.model, this.#response, {
+      ...node,
+      fields: hasRows ? summary : extras,
+    });
+    if (
+      !summaries.accept(list, {
+        ...read,
+        kind: this.#listKind,
+        startedAt,
+        level: node.level,
+        onOverlap,
+      })
+    )
+      return;
     onPage(list, { ...onlyPage, rows: [], kind: this.#listKind, startedAt }, summarySpec);
   }
 
@@ -208,7 +228,7 @@ export class ResponseReader {
     const rows = new Map<string, Row>();
     const add = (item: Node, cursor?: unknown): void => {
       const position = list.positionOf(this.#readRecord(model, item, this.#listKind));
-      if (!position) return;
+      if (!position) return void this.#deps.summaries.partialLists.add(list);
       const { key: id } = position;
       rows.set(id, {
         id,
@@ -248,12 +268,17 @@ export class ResponseReader {
   }
 }
 
-function childOf({ value, path }: Node, { key, fields }: Selected): Node {
-  return { value: membersOf(value)[key], fields, path: [...path, key] };
+function childOf({ value, path, level }: Node, { key, fields, args }: Selected): Node {
+  return {
+    value: membersOf(value)[key],
+    fields,
+    path: [...path, key],
+    level: args['consistency'] ?? level,
+  };
 }
 
-function itemOf({ value, fields, path }: Node, at: number): Node {
-  return { value: membersOf(value)[at], fields, path: [...path, at] };
+function itemOf({ value, fields, path, level }: Node, at: number): Node {
+  return { value: membersOf(value)[at], fields, path: [...path, at], level };
 }
 
 function itemsOf(node: Node): Node[] {

@@ -1,295 +1,446 @@
-/** Holds the `totalCount`, `aggregate` and `groups` of selections. Each selection's are the `extras` of a list without rows. */
-import { canonicalStringify } from '@apollo/client/utilities';
+/**
+ * Holds the `totalCount`, `aggregate` and `groups` of selections. Each selection's are the `extras` of a list without
+ * rows. See "Counts" in docs/internals/client.md.
+ */
+import { quorumCovering } from '../../links/named-level.ts';
+import { sameJson } from '../../sync/json.ts';
 import type { RecordState } from '../../sync/record-state.ts';
-import type { SyncData } from '../../sync/sync-data.ts';
+import type { Origin, SyncData } from '../../sync/sync-data.ts';
 import type { Selected } from '../documents/selections.ts';
-import { membersOf, type Model, type Values } from '../schema/catalog.ts';
+import { keyspaceOf, membersOf, type ModelCatalog, type Values } from '../schema/catalog.ts';
+import { fieldOf } from '../schema/filter.ts';
 import { specOf, type ModelList } from '../schema/list-spec.ts';
 import type { PendingEdits } from './edits.ts';
+import { growthOf, withChanges, type Change } from './summary-changes.ts';
+import {
+  emptySummary,
+  limitedCount,
+  merge,
+  printSelections,
+  upToOf,
+  without,
+} from './summary-fields.ts';
+import type { SummaryResponse } from './summary-response.ts';
 
-export const summaryFields = ['totalCount', 'aggregate', 'groups'];
+type ModelRecord = RecordState<Values>;
+/** A record's values if it matches, null if it does not, and undefined if the client cannot tell. */
+type Match = Values | null | undefined;
 
-/** Marks the summary of a list that has not been read, whose `groups` are empty for any arguments. */
-export const noGroupsField = 'quorateNoGroups';
-
-/** Selected fields by their text, such as `groups(by: [status])`. */
-interface Shape {
-  readonly [call: string]: Shape;
+export interface SummariesDeps {
+  readonly data: SyncData<Values>;
+  readonly edits: PendingEdits;
+  readonly catalog: ModelCatalog;
+  levelsOf(list: ModelList): unknown[];
+  schedule(): void;
 }
 
-interface State {
-  /** The fields that the watched queries select, as GraphQL text. */
-  selections: string;
-  /** The start of the latest read. */
-  readAt: number;
-  /** For each record that this client has edited, whether `totalCount` includes it. */
-  readonly counted: Map<RecordState<Values>, boolean>;
-  /** The number of consecutive counts that were discarded. */
-  discards: number;
-  /** The number of rows in each list of the selection when the count was last shown. */
-  readonly rowCounts: WeakMap<ModelList, number>;
-  /** The amount that is added to the count so that it agrees with those rows. */
-  correction: number;
+export interface SummaryRead extends SummaryResponse, Origin {
+  /** The level that an application's query has named. */
+  readonly level: unknown;
+  /** Set if the caller can send the request again, should an unnamed write have overlapped it. */
+  readonly onOverlap?: (() => void) | undefined;
 }
 
-/** Keeps a count from freezing while a write waits, or while the user keeps writing. */
-const maxDiscards = 3;
+class State {
+  /** The fields that the watched queries select. */
+  fields: readonly Selected[] = [];
+  /** The start and the end of the read that `extras` come from. */
+  readAt = 0;
+  receivedAt = 0;
+  /** See `strengthOf`. */
+  strength = Infinity;
+  /** The state in which `extras` include each edited record and each loaded row, as far as that is known. */
+  readonly basis = new Map<ModelRecord, Values | null>();
+  /** The rows that have been loaded since the read. */
+  readonly rows = new Set<ModelRecord>();
+  /** Whether the count includes changes whose events have yet to arrive. */
+  isAhead = false;
+  /** Whether the application has read a count that older rows contradict. */
+  overrulesRows = false;
+  isPublished = false;
+}
+
+/** A gateway's limit for each keyspace. */
+const maxNamed = 100;
+/** How long a new row waits for its counts. */
+const maxWaitMs = 1_000;
 
 export class Summaries {
-  readonly #data: SyncData<Values>;
-  readonly #edits: PendingEdits;
+  /** The lists with a row that could not be read. A count includes it. */
+  readonly partialLists = new WeakSet<ModelList>();
+  readonly #deps: SummariesDeps;
   readonly #states = new WeakMap<ModelList, State>();
+  #wait: { timer: ReturnType<typeof setTimeout>; isOver: boolean } | undefined;
 
-  constructor(data: SyncData<Values>, edits: PendingEdits) {
-    this.#data = data;
-    this.#edits = edits;
+  constructor(deps: SummariesDeps) {
+    this.#deps = deps;
   }
 
-  /** Sets the fields that rereads select. An earlier read may have left an old value in a field that is added. */
+  /** Sets the fields that are watched. An earlier read may have left an old value in one that is added. */
   select(list: ModelList, fields: readonly Selected[]): void {
     const state = this.#stateOf(list);
-    // A gateway would refuse the reread, which other queries share.
-    const selections = print(shapeOf(fields.filter(({ args }) => upToOf(args) !== undefined)));
-    if (state.selections !== '' && state.selections !== selections)
-      list.staleAt = this.#data.tick();
-    state.selections = selections;
+    if (state.fields.length > 0 && printSelections(state.fields) !== printSelections(fields))
+      list.staleAt = this.#deps.data.tick();
+    state.fields = fields;
+    if (state.strength < this.#requiredStrength(list))
+      list.neededAt = Math.max(list.neededAt, state.receivedAt);
+    this.#track(list);
   }
 
   selectionsOf(list: ModelList): string {
-    return this.#stateOf(list).selections || 'totalCount';
+    return printSelections(this.#stateOf(list).fields) || 'totalCount';
   }
 
-  /** Takes in the `fields` of a connection. */
-  accept(
-    list: ModelList,
-    connection: unknown,
-    fields: readonly Selected[],
-    startedAt: number,
-  ): void {
-    const state = this.#stateOf(list);
-    const values = summaryOf(membersOf(connection), fields);
-    if (startedAt < state.readAt) return void (list.extras = membersOf(merge(values, list.extras)));
-    state.readAt = startedAt;
-    const { totalCount } = list.extras;
-    list.extras = membersOf(merge(list.extras, values));
-    if (values['totalCount'] === undefined) return this.#dropUnreadCount(list);
-    const mayDiscard = list.isLive && totalCount !== undefined && state.discards < maxDiscards;
-    const precedesRows = state.correction !== 0 && startedAt < list.outdatedAt;
-    if (mayDiscard && (precedesRows || this.#overlapsWrite(list, startedAt))) {
-      state.discards++;
-      list.extras = { ...list.extras, totalCount };
-      list.staleAt = this.#data.tick();
-    } else {
-      state.discards = state.correction = 0;
-      state.counted.clear();
-      list.extras = without(list.extras, limitedCount);
-    }
-  }
-
-  /** Forgets the exact count if rereads no longer give it, because each count that they select has reached its `upTo`. */
-  #dropUnreadCount(list: ModelList): void {
-    const limits = Array.from(
-      this.#stateOf(list).selections.matchAll(/totalCount(?:\(upTo: (\d+))?/g),
-      ([, upTo]) => upTo,
+  /** Returns the IDs that a request names, by keyspace. `lists` are those that it reads again. */
+  pending(lists: readonly ModelList[] = []): Record<string, string[]> {
+    const { catalog, edits } = this.#deps;
+    const summaries = lists.filter(({ spec }) => spec.isSummary);
+    const changed = summaries.flatMap((list) =>
+      [...this.#stateOf(list).basis].flatMap(([record, from]) =>
+        isSame(from, matchOr(confirmedIn(list, record), from)) ? [] : record,
+      ),
     );
-    const isReached = (upTo = ''): boolean => `totalCount({"upTo":${upTo}})` in list.extras;
-    if (limits.length > 0 && limits.every(isReached))
-      list.extras = without(list.extras, /^totalCount$/);
+    const paged = summaries
+      .flatMap((list) => this.#listsBeside(list))
+      .filter((list) => !list.isComplete);
+    const ids = new Map<string, Set<string>>();
+    for (const { collection, id } of [
+      ...edits.records(),
+      ...changed,
+      ...paged.flatMap((list) => this.#rowsOf(list)),
+    ]) {
+      const model = catalog.model(collection);
+      const keyspace = model ? keyspaceOf(model) : collection;
+      const named = ids.get(keyspace) ?? new Set();
+      if (named.size < maxNamed) ids.set(keyspace, named.add(id));
+    }
+    return Object.fromEntries([...ids].map(([keyspace, named]) => [keyspace, [...named]]));
   }
 
-  /** Returns the fields to show. The count includes this client's edits, from when they are made until it is reread. */
+  /** Takes in a summary. Returns false if it has called `onOverlap` instead. */
+  accept(list: ModelList, read: SummaryRead): boolean {
+    const state = this.#stateOf(list);
+    this.#track(list);
+    const isKnown = list.edge ? list.deniedAt === 0 : list.isProvisional && state.isPublished;
+    const overlaps = this.#overlapsWrite(list, read);
+    if (overlaps && read.onOverlap && !(isKnown && list.isLive)) {
+      read.onOverlap();
+      return false;
+    }
+    this.#takeIn(list, read, { isKnown, overlaps });
+    return true;
+  }
+
+  #takeIn(
+    list: ModelList,
+    read: SummaryRead,
+    { isKnown, overlaps }: Record<'isKnown' | 'overlaps', boolean>,
+  ): void {
+    const previous = this.confirmed(list);
+    const values = this.#atConfirmedRecords(list, read, previous['totalCount']);
+    const required = this.#requiredStrength(list);
+    const strength = Math.max(strengthOf(list, read.level), read.kind === 'quorum' ? required : 0);
+    const isOutranked = read.startedAt < this.#stateOf(list).readAt || strength < required;
+    const isDropped = isKnown && (overlaps || isOutranked);
+    if (!isDropped) this.#replace(list, { ...read, strength }, previous, values);
+    else if (!isUnread(list)) list.extras = membersOf(merge(values, list.extras));
+    // A count has no revision, so a quorum decides between two that differ.
+    const isDisputable = isDropped || (read.kind !== 'quorum' && list.liveAt < Infinity);
+    const differs = !sameJson(merge(previous, values), merge(values, previous));
+    if (overlaps || (isKnown && isDisputable && differs)) this.#reread(list, isDropped);
+  }
+
+  /** Returns the fields to show, with pending edits. */
   shown(list: ModelList): Values {
-    const isRead = list.edge !== undefined && list.deniedAt === 0;
-    const values = isRead ? list.extras : emptySummary(specOf(list).selection.model);
+    const { data } = this.#deps;
+    const state = this.#stateOf(list);
+    state.isPublished = true;
+    this.#track(list);
+    const confirmed = this.#changed(list, (record) => confirmedIn(list, record));
+    // Not every change comes with an event, and the basis may have been a stale row.
+    if (!sameJson(confirmed, baseOf(list))) list.staleAt = Math.max(list.staleAt, state.receivedAt);
+    const values = this.#changed(list, (record) =>
+      data.hasEdits(record) ? matchIn(list, data.view(record)) : confirmedIn(list, record),
+    );
+    return this.#agreeWithRows(list, values, (one) => data.rowCount(one));
+  }
+
+  /** Returns the fields without pending edits, as a stored cache holds them. */
+  confirmed(list: ModelList): Values {
+    if (isUnread(list)) return {};
+    const values = this.#changed(list, (record) => confirmedIn(list, record));
+    return this.#agreeWithRows(list, values, (one) => this.#deps.data.confirmedRows(one).length);
+  }
+
+  /** Returns whether to delay showing changes, because a new row would have 0 in place of an unread count. */
+  mustWait(watched: Iterable<ModelList>): boolean {
+    const isLoading = [...watched].some(
+      (list) =>
+        list.isProvisional &&
+        !list.edge &&
+        !list.error &&
+        !this.#stateOf(list).isPublished &&
+        !this.#deps.edits.belongsToDraft(specOf(list).selection),
+    );
+    if (!isLoading || this.#wait?.isOver) {
+      clearTimeout(this.#wait?.timer);
+      this.#wait = undefined;
+      return false;
+    }
+    const end = (): void => {
+      if (this.#wait) this.#wait.isOver = true;
+      this.#deps.schedule();
+    };
+    this.#wait ??= { timer: setTimeout(end, maxWaitMs), isOver: false };
+    return true;
+  }
+
+  /** Returns whether a summary may or may not include a write of this client that would change it. */
+  #overlapsWrite(list: ModelList, { named, fields, startedAt }: SummaryRead): boolean {
+    const { model } = specOf(list).selection;
+    return this.#deps.edits
+      .attemptsSince(list.collection, startedAt)
+      .some(({ id, before, after }) => {
+        if (named.has(id)) return false;
+        const [from, to] = [matchIn(list, before), matchIn(list, after)];
+        if (from === undefined || to === undefined) return before === undefined;
+        return fields.some(
+          ({ values }) => !sameJson(withChanges(model, values, [[from, to]]), values),
+        );
+      });
+  }
+
+  /** Returns what the gateway would have computed, had it seen each named record in its confirmed state. */
+  #atConfirmedRecords(list: ModelList, read: SummaryRead, expectedCount: unknown): Values {
+    const { data } = this.#deps;
+    const { model } = specOf(list).selection;
+    const { rows, basis } = this.#stateOf(list);
+    const records = [...read.named].flatMap((id) => data.peek(list.collection, id) ?? []);
+    let all: Values = {};
+    for (const { values, included } of read.fields) {
+      const changeOf = (record: ModelRecord): Change => {
+        const from = included.get(record.id) ?? null;
+        return [from, matchOr(this.#basisOf(list, record), from)];
+      };
+      all = membersOf(merge(all, withChanges(model, values, records.map(changeOf))));
+      // Nothing may bring these records up to date, and the next read does not name them.
+      const unfollowed = records.filter((record) => !rows.has(record) && !data.hasEdits(record));
+      if (!sameJson(withChanges(model, values, unfollowed.map(changeOf)), values))
+        this.#reread(list);
+    }
+    // Others have changed these rows during the read, which must not set the count back.
+    for (const [record, from] of basis) {
+      if (read.named.has(record.id) || changedAtIn(list, record) < read.startedAt) continue;
+      const changes = [[from, matchOr(confirmedIn(list, record), from)] as const];
+      if (growthOf(changes) * (Number(expectedCount) - Number(all['totalCount'])) > 0) {
+        all = withChanges(model, all, changes);
+        this.#reread(list);
+      }
+    }
+    return all;
+  }
+
+  #replace(
+    list: ModelList,
+    read: SummaryRead & { strength: number },
+    previous: Values,
+    values: Values,
+  ): void {
+    const { data, edits } = this.#deps;
+    const state = this.#stateOf(list);
+    const count = values['totalCount'];
+    const surprise = Math.abs(Number(count) - Number(previous['totalCount']));
+    const isUnplaced = (record: ModelRecord) =>
+      !state.basis.has(record) &&
+      Math.max(record.reportedAt, list.departures.get(record.id) ?? 0) > state.readAt;
+    state.isAhead =
+      surprise > 0 && surprise > data.records(list.collection).filter(isUnplaced).length;
+    list.extras = withOneCount(
+      membersOf(merge(previous, values)),
+      count !== undefined,
+      state.fields,
+    );
+    [state.readAt, state.receivedAt, state.strength] = [read.startedAt, data.tick(), read.strength];
+    state.basis.clear();
+    state.rows.clear();
+    for (const id of read.named) {
+      const record = data.record(list.collection, id);
+      const reports = read.fields
+        .map(({ included }) => included.get(id))
+        .filter((one) => one !== undefined);
+      const reported = reports[0] ? reports.reduce((a, b) => ({ ...a, ...b })) : null;
+      state.basis.set(record, matchOr(this.#basisOf(list, record), reported));
+    }
+    for (const record of edits.records(list.collection)) this.#trackEdited(list, record);
+    this.#track(list);
+    const behind = this.#listsBeside(list).filter(
+      (one) =>
+        count !== undefined && this.#hasAllRows(one) && data.confirmedRows(one).length !== count,
+    );
+    state.overrulesRows = behind.length > 0 && read.kind === 'read';
+    // A count that an event has overtaken is read again anyway.
+    if (list.outdatedAt < read.startedAt) for (const one of behind) this.#reread(one);
+  }
+
+  /** Adds new edits and rows to the basis, before they change. */
+  #track(summary: ModelList): void {
+    const { edits } = this.#deps;
+    const { basis, rows, isAhead, readAt, receivedAt } = this.#stateOf(summary);
+    // A write from a stored outbox may have been applied before the read.
+    for (const record of edits.records(summary.collection))
+      if (this.#trackEdited(summary, record) && edits.isSent(record) && summary.edge)
+        this.#reread(summary);
+    for (const list of this.#listsBeside(summary))
+      for (const record of this.#rowsOf(list).filter((one) => !rows.has(one))) {
+        rows.add(record);
+        const { reportedAt, confirmedAt } = record;
+        const match = confirmedIn(summary, record);
+        if (basis.has(record) || !match) continue;
+        if (reportedAt <= readAt && (!isAhead || confirmedAt >= readAt)) basis.set(record, match);
+        else if (
+          !isAhead &&
+          reportedAt > Math.max(receivedAt, confirmedAt) &&
+          admitsOnlyNewMatches(list)
+        )
+          basis.set(record, null);
+      }
+  }
+
+  /** Returns whether it has added the record. An update or a deletion does not say what an unread record was. */
+  #trackEdited(list: ModelList, record: ModelRecord): boolean {
+    const { basis } = this.#stateOf(list);
+    const from = basis.has(record) ? undefined : this.#basisOf(list, record);
+    if (from !== undefined) basis.set(record, from);
+    return from !== undefined;
+  }
+
+  /** Like `confirmedIn`, but a draft is absent, so that a stored count and a stored outbox do not both add it. */
+  #basisOf(list: ModelList, record: ModelRecord): Match {
+    return this.#deps.edits.isDraft(record.collection, record.id)
+      ? null
+      : confirmedIn(list, record);
+  }
+
+  #changed(list: ModelList, matchOf: (record: ModelRecord) => Match): Values {
+    const changes = [...this.#stateOf(list).basis].map(([record, from]): Change => [
+      from,
+      matchOr(matchOf(record), from),
+    ]);
+    return withChanges(specOf(list).selection.model, baseOf(list), changes);
+  }
+
+  /** A live list of the same selection sets the count if it has all rows, and otherwise its minimum. */
+  #agreeWithRows(summary: ModelList, values: Values, sizeOf: (list: ModelList) => number): Values {
+    const { overrulesRows, readAt } = this.#stateOf(summary);
     const count = values['totalCount'];
     if (typeof count !== 'number') return values;
-    const { counted } = this.#stateOf(list);
-    for (const record of this.#edits.recordsOf(list.collection)) {
-      // An update or a deletion does not say what an unread record was.
-      const isKnown = record.value !== undefined || this.#data.view(record);
-      const isCounted = isKnown ? selects(list, record.value) : undefined;
-      if (isCounted !== undefined && !counted.has(record)) counted.set(record, isCounted);
-    }
-    const edited = count + this.#changeOfCount(list, (record) => this.#data.view(record));
-    return { ...values, totalCount: Math.max(0, this.#agreeWithRows(list, edited)) };
+    const lists = this.#listsBeside(summary).filter(
+      (list) => !overrulesRows || list.readAt >= readAt,
+    );
+    const complete = lists.find((list) => this.#hasAllRows(list));
+    return {
+      ...values,
+      totalCount: complete ? sizeOf(complete) : Math.max(0, count, ...lists.map(sizeOf)),
+    };
   }
 
-  /** Returns the fields for a stored cache, whose count has no pending edits. */
-  confirmed(list: ModelList): Values {
-    const count = list.extras['totalCount'];
-    if (typeof count !== 'number') return list.extras;
-    const change = this.#changeOfCount(list, ({ value }) => value) + this.#stateOf(list).correction;
-    return { ...list.extras, totalCount: Math.max(0, count + change) };
-  }
-
-  /** Returns how much the records that this client has edited change the last count. */
-  #changeOfCount(
-    list: ModelList,
-    valueOf: (record: RecordState<Values>) => Values | null | undefined,
-  ): number {
-    let change = 0;
-    for (const [record, isCounted] of this.#stateOf(list).counted)
-      change += Number(selects(list, valueOf(record)) ?? isCounted) - Number(isCounted);
-    return change;
-  }
-
-  /**
-   * An event changes a list's rows immediately, but the count needs a read, which is late or impossible offline. Until
-   * that read has settled, a live list of the same selection sets the count if it is complete, and its minimum otherwise.
-   */
-  #agreeWithRows(summary: ModelList, count: number): number {
-    const state = this.#stateOf(summary);
-    let agreed: number | undefined;
-    let haveRowsChanged = false;
-    for (const list of this.#loadedListsOf(summary)) {
-      const rows = this.#data.rowCount(list);
-      const before = state.rowCounts.get(list) ?? rows;
-      state.rowCounts.set(list, rows);
-      if (!list.isLive || !summary.isLive) continue;
-      haveRowsChanged ||= rows !== before;
-      agreed = list.isComplete ? rows : Math.max(rows, agreed ?? count + state.correction);
-    }
-    if (haveRowsChanged && agreed !== count) summary.outdate(this.#data.tick(), Date.now());
-    if (!summary.mayLackChange && state.discards === 0) state.correction = 0;
-    else if (agreed !== undefined) state.correction = agreed - count;
-    return count + state.correction;
-  }
-
-  /** Returns the lists that have loaded rows of a summary's selection, at its level. */
-  #loadedListsOf(summary: ModelList): ModelList[] {
+  /** Returns the live lists that have loaded rows of a live summary's selection, at its level. */
+  #listsBeside(summary: ModelList): ModelList[] {
     const levelOf = (list: ModelList) => specOf(list).args['consistency'];
-    return this.#data
+    return this.#deps.data
       .listsOf(summary.spec.selection.key)
-      .filter(({ spec, edge, deniedAt }) => !spec.isSummary && edge && deniedAt === 0)
-      .filter((list) => levelOf(list) === levelOf(summary));
+      .filter(
+        ({ spec, edge, deniedAt, isLive }) => !spec.isSummary && edge && deniedAt === 0 && isLive,
+      )
+      .filter(
+        (list) => summary.isLive && levelOf(list) === levelOf(summary) && !specOf(list).isLookup,
+      );
   }
 
-  /** Returns whether a count that was requested at `startedAt` may or may not include an edit of this client. */
-  #overlapsWrite(list: ModelList, startedAt: number): boolean {
-    return [...this.#stateOf(list).counted].some(([record, isCounted]) => {
-      const confirmed = selects(list, record.value);
-      if (record.changedAt > startedAt && confirmed !== isCounted) return true;
-      return this.#edits.isSent(record) && confirmed !== selects(list, this.#data.view(record));
-    });
+  #hasAllRows(list: ModelList): boolean {
+    return list.isComplete && !this.partialLists.has(list);
+  }
+
+  #rowsOf(list: ModelList): ModelRecord[] {
+    const { data } = this.#deps;
+    return data.confirmedRows(list).map(({ id }) => data.record(list.collection, id));
+  }
+
+  #requiredStrength(list: ModelList): number {
+    return Math.max(0, ...this.#deps.levelsOf(list).map((level) => strengthOf(list, level)));
+  }
+
+  /** Has a list read again while it has a feed, or even without one if that `isNeeded`. */
+  #reread(list: ModelList, isNeeded = false): void {
+    list[isNeeded ? 'neededAt' : 'staleAt'] = this.#deps.data.tick();
   }
 
   #stateOf(list: ModelList): State {
-    const state = this.#states.get(list) ?? {
-      selections: '',
-      readAt: 0,
-      counted: new Map(),
-      discards: 0,
-      rowCounts: new WeakMap(),
-      correction: 0,
-    };
+    const state = this.#states.get(list) ?? new State();
     this.#states.set(list, state);
     return state;
   }
 }
 
-/** Returns the number at which a count stops, or undefined if the argument is invalid. */
-export function upToOf(args: Values): number | undefined {
-  const upTo = args['upTo'] ?? undefined;
-  if (upTo === undefined) return Infinity;
-  return typeof upTo === 'number' && (upTo | 0) === upTo && upTo > 0 ? upTo : undefined;
+function isUnread({ edge, deniedAt, extras }: ModelList): boolean {
+  return !edge || deniedAt > 0 || Object.keys(extras).length === 0;
 }
 
-/** Returns undefined if only a gateway can decide. */
-function selects(list: ModelList, value: Values | null | undefined): boolean | undefined {
+function baseOf(list: ModelList): Values {
+  return isUnread(list) ? emptySummary(specOf(list).selection.model) : list.extras;
+}
+
+function matchIn(list: ModelList, value: Values | null | undefined): Match {
+  if (!value) return value;
   const position = list.positionOf(value);
-  return position?.isTentative ? undefined : position !== undefined;
+  if (!position) return null;
+  return position.isTentative ? undefined : value;
 }
 
-function emptySummary({ name, shape }: Model): Values {
-  const nulls = Object.fromEntries(shape.fields.map((field) => [field.name, null]));
-  const sum = { ...nulls, __typename: `${name}Numbers` };
-  const min = { ...nulls, id: null, __typename: `${name}Extremes` };
-  const aggregate = { __typename: `${name}Aggregate`, sum, avg: sum, min, max: min };
-  return { totalCount: 0, aggregate, [noGroupsField]: [] };
+function confirmedIn(list: ModelList, record: ModelRecord): Match {
+  return list.contradiction(record) === undefined ? matchIn(list, record.value) : null;
 }
 
-function shapeOf(fields: readonly Selected[]): Shape {
-  const groups = new Map<string, Selected[]>();
-  for (const { name, args, fields: inner } of fields) {
-    const list = printMembers(args);
-    const call = list === '' ? name : `${name}(${list})`;
-    groups.set(call, [...(groups.get(call) ?? []), ...inner]);
-  }
-  return Object.fromEntries([...groups].map(([call, inner]) => [call, shapeOf(inner)]));
+function changedAtIn(list: ModelList, record: ModelRecord): number {
+  return list.contradiction(record) ?? record.changedAt;
 }
 
-function printMembers(members: Values): string {
-  const given = Object.entries(members).filter(([, value]) => value !== undefined);
-  return given.map(([name, value]) => `${literalOf(name)}: ${literalOf(value)}`).join(' ');
+function matchOr(match: Match, otherwise: Values | null): Values | null {
+  if (match === undefined) return otherwise;
+  return match;
 }
 
-/** The arguments of a summary hold only names and numbers. Other text is quoted, so that a gateway refuses it. */
-function literalOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(literalOf).join(' ')}]`;
-  if (typeof value === 'object' && value !== null) return `{${printMembers(membersOf(value))}}`;
-  const text = String(value);
-  return /^\w+$/.test(text) ? text : JSON.stringify(text);
+function isSame(a: Values | null, b: Values | null): boolean {
+  return a === b || sameJson(a, b);
 }
 
-function print(shape: Shape): string {
-  const calls = Object.keys(shape).sort();
-  return calls
-    .map((call, at) => {
-      const inner = print(shape[call] ?? {});
-      const alias = call.includes('(') ? `summary${at}: ` : '';
-      return alias + call + (inner && ` { __typename ${inner} }`);
-    })
-    .join(' ');
+/** Returns whether a row that an event adds cannot have moved there from the part that is not loaded. */
+function admitsOnlyNewMatches(list: ModelList): boolean {
+  const { selection, offset } = specOf(list);
+  const { model, index, filter, orderBy } = selection;
+  const ordered = [orderBy ?? []].flat().flatMap((one) => Object.keys(membersOf(one)));
+  const free = index?.fields.filter((name) => typeof (filter[name] ?? {}) === 'object') ?? [];
+  const isFixed = (name: string): boolean => {
+    const { isImmutable, setTo } = fieldOf(model, name) ?? {};
+    return name === 'id' || isImmutable === true || setTo === 'createdAt';
+  };
+  return list.isComplete || (!offset && (ordered.length > 0 ? ordered : free).every(isFixed));
 }
 
-/**
- * A count that is below its `upTo` is the exact one, from which the cache derives the field for any `upTo`. One that
- * has reached it is kept under its own name, and no edit changes it.
- */
-function summaryOf(connection: Values, fields: readonly Selected[]): Values {
-  const values = membersOf(byStoreName(connection, fields));
-  const exact = fields.find(
-    ({ key, name, args }) =>
-      name === 'totalCount' &&
-      typeof connection[key] === 'number' &&
-      connection[key] !== args['upTo'],
+/** Ranks a level by the writes that it sees. Undefined stands for the model's default. */
+function strengthOf(list: ModelList, level: unknown): number {
+  const { defaultReadLevel = 'QUORUM' } = specOf(list).selection.model.settings ?? {};
+  return [undefined, 'LOCAL_QUORUM', 'QUORUM', 'EACH_QUORUM'].indexOf(
+    quorumCovering([level ?? defaultReadLevel]),
   );
-  return exact ? { ...without(values, limitedCount), totalCount: connection[exact.key] } : values;
 }
 
-const limitedCount = /^totalCount\(/;
-
-function without(values: Values, names: RegExp): Values {
-  return Object.fromEntries(Object.entries(values).filter(([name]) => !names.test(name)));
-}
-
-/** Replaces a response's aliases with the names under which Apollo's cache looks for the fields. */
-function byStoreName(value: unknown, fields: readonly Selected[]): unknown {
-  if (fields.length === 0 || typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map((item) => byStoreName(item, fields));
-  const result: Record<string, unknown> = {};
-  for (const { key, name, args, fields: inner } of fields) {
-    if (!Object.hasOwn(value, key)) continue;
-    const stored = Object.keys(args).length > 0 ? `${name}(${canonicalStringify(args)})` : name;
-    result[stored] = merge(result[stored], byStoreName(membersOf(value)[key], inner));
-  }
-  return result;
-}
-
-/** Keeps the fields that other queries have selected. Those of a group are kept only while the groups stay the same. */
-function merge(older: unknown, newer: unknown): unknown {
-  if (typeof older !== 'object' || typeof newer !== 'object' || !older || !newer) return newer;
-  if (Array.isArray(older) && Array.isArray(newer)) {
-    const isSame =
-      older.length === newer.length && newer.every((group, at) => hasSameKey(older[at], group));
-    return isSame ? newer.map((group, at) => merge(older[at], group)) : newer;
-  }
-  const [before, after] = [membersOf(older), membersOf(newer)];
-  const merged = Object.entries(after).map(([name, value]) => [name, merge(before[name], value)]);
-  return { ...before, ...Object.fromEntries(merged) };
-}
-
-function hasSameKey(a: unknown, b: unknown): boolean {
-  const [one, other] = [membersOf(membersOf(a)['key']), membersOf(membersOf(b)['key'])];
-  return Object.keys(one).every((name) => !Object.hasOwn(other, name) || one[name] === other[name]);
+/** Keeps either the exact count or those that have reached their `upTo`, if the watched fields renew only these. */
+function withOneCount(values: Values, isExact: boolean, watched: readonly Selected[]): Values {
+  if (isExact) return without(values, limitedCount);
+  const limits = watched.flatMap(({ name, args }) =>
+    name === 'totalCount' ? (upToOf(args) ?? []) : [],
+  );
+  const areReached = limits.every((upTo) => `totalCount({"upTo":${upTo}})` in values);
+  return limits.length > 0 && areReached ? without(values, /^totalCount$/) : values;
 }

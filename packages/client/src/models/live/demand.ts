@@ -4,7 +4,7 @@ import type { Demand } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Watch } from '../cache/watches.ts';
 import type { PendingEdits } from '../data/edits.ts';
-import { summaryFields } from '../data/summaries.ts';
+import { summaryFields } from '../data/summary-fields.ts';
 import { findRoundedLiteral } from '../documents/rounded-literals.ts';
 import { lacksOperand, named, type Selected } from '../documents/selections.ts';
 import type { ModelCatalog, Model, Values } from '../schema/catalog.ts';

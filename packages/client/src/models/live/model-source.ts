@@ -191,14 +191,17 @@ export class ModelSource implements Source<Values> {
     const fragments = summary ? pageFragment(model, summary) : rowFragments(model);
     const pages = new Map<PageRead, Page>();
     let current: PageRead | undefined;
-    const response = await this.#readAtQuorum(
-      level,
-      (at) => this.#models.extend(pagesRequest(specs, fragments, at)),
-      {
-        listOf: (_, key) => (current = batch[Number(key.replace('page', ''))] as PageRead).list,
-        onPage: (_, page) => current && pages.set(current, page),
-      },
-    );
+    const requestAt = (at?: string): Request =>
+      this.#models.extend({
+        ...pagesRequest(specs, fragments, at),
+        ...(summary && {
+          extension: { pending: this.#models.summaries.pending(batch.map(({ list }) => list)) },
+        }),
+      });
+    const response = await this.#readAtQuorum(level, requestAt, {
+      listOf: (_, key) => (current = batch[Number(key.replace('page', ''))] as PageRead).list,
+      onPage: (_, page) => current && pages.set(current, page),
+    });
     for (const [read, page] of pages) onPage(read, page);
     return response;
   }

@@ -1,0 +1,236 @@
+import { gql } from '@apollo/client';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { runSeed } from '../../support/seed.ts';
+import { createTypedWorld, idsOf, memoryStorage, mutations, outboxOf } from '../typed-world.ts';
+import { finish, pass } from '../world.ts';
+
+let world;
+afterEach(() => world.close());
+
+const run = (text, variables?) => world.run('ann', text, variables);
+const add = (id, due = 99, projectId = 'p') =>
+  run(mutations.create, { input: { id, projectId, due } });
+const create = (client, id) =>
+  world.mutate(client, mutations.create, { input: { id, projectId: 'p', due: 99 } });
+const pick = (items) => items[Math.floor(Math.random() * items.length)];
+const isWrite = ({ query }) => query.startsWith('mutation');
+const late = 'where: { due: { gte: 30 } }';
+const count = `{ list: tasks(${late}) { totalCount } }`;
+const paged = `{ list: tasks(${late}, first: 3) { totalCount nodes { id } } }`;
+const countOf = ({ list }) => list.totalCount;
+
+/** Returns the distinct values that a query shows. */
+function historyOf(client, text, valueOf = countOf, options = {}) {
+  const seen = [];
+  client.watchQuery({ query: gql(text), ...options }).subscribe(({ data }) => {
+    if (data && valueOf(data) !== seen.at(-1)) seen.push(valueOf(data));
+  });
+  return seen;
+}
+
+async function open(text, valueOf?, options?) {
+  world = await createTypedWorld();
+  const client = world.connect();
+  const history = historyOf(client, text, valueOf, options);
+  await pass(5_000);
+  return { client, history };
+}
+
+describe('under random delays, outages and reloads', () => {
+  const text = `{
+    all: tasks { nodes { id due projectId } }
+    list: tasks(${late}, first: 2) { totalCount nodes { id } aggregate { sum { due } avg { due } } groups(by: projectId) { key { projectId } count } }
+    projects { nodes { id tasks { totalCount } } }
+  }`;
+
+  function faultIn({ all, list, projects }) {
+    const matches = all.nodes.filter(({ due }) => due >= 30);
+    const sum = matches.reduce((total, { due }) => total + due, null);
+    const sizeOf = (tasks, id) => tasks.filter(({ projectId }) => projectId === id).length;
+    const expected = JSON.stringify([
+      [matches.length, sum, sum && sum / matches.length],
+      [...'pq'].filter((id) => sizeOf(matches, id)).map((id) => id + sizeOf(matches, id)),
+      [...'pq'].map((id) => sizeOf(all.nodes, id)),
+    ]);
+    const shown = JSON.stringify([
+      [list.totalCount, list.aggregate.sum.due, list.aggregate.avg.due],
+      list.groups.map((group) => group.key.projectId + group.count),
+      projects.nodes.map(({ tasks }) => tasks.totalCount),
+    ]);
+    return shown === expected ? undefined : `${shown} instead of ${expected}`;
+  }
+
+  /** Returns the renders whose summaries differ from the records on the page. */
+  async function faultsOf(seed, tamper?) {
+    world = await createTypedWorld(['ann'], seed);
+    const { network, gateway } = world;
+    const { execute } = gateway;
+    gateway.execute = (...args) => execute(...args).then((result) => tamper?.(result) ?? result);
+    await run(mutations.project, { id: 'q' });
+    const delay = () => pick([5, 5, 100, 400, 1_500]);
+    network.fate = () => ({
+      requestMs: delay(),
+      responseMs: delay(),
+      isLost: Math.random() < 0.05,
+    });
+    const [rows, storage, histories] = [new Map(), memoryStorage(), []];
+    let [client, tab, ids] = [undefined, {}, [...'abcdef']];
+    const reload = () => {
+      tab.isClosed = true;
+      client?.stop();
+      tab = {};
+      client = world.connect({ outbox: outboxOf(rows, tab), models: { storage } });
+      histories.push(historyOf(client, text, faultIn));
+    };
+    const update = (input) => () =>
+      void world.mutate(client, mutations.update, { id: pick(ids), input });
+    reload();
+    for (let step = 0; step < 25; step++) {
+      network.socketDelayMs = delay();
+      network.isDown &&= pick([true, false]);
+      pick([
+        ...[1, 35, 70].map((due) => update({ due })),
+        update({ projectId: pick([...'pq']) }),
+        () => void create(client, (ids = [...ids, `n${step}`]).at(-1)),
+        () => void world.mutate(client, mutations.remove, { id: pick(ids) }),
+        pick([
+          reload,
+          () => network.cut(),
+          () => void client.refetchObservableQueries().catch(() => undefined),
+        ]),
+      ])();
+      await pass(pick([0, 50, 450, 1_200, 3_000]));
+    }
+    network.isDown = false;
+    await pass(120_000);
+    if (!tamper) expect(client.readQuery({ query: gql(text) })).toMatchObject(await run(text));
+    return histories.flat().filter(Boolean);
+  }
+
+  const runs = Number(process.env.QUORATE_CLIENT_RUNS ?? 5);
+  test.each(Array.from({ length: runs }, (_, at) => runSeed + at))(
+    'every render has exact summaries (seed %i)',
+    async (seed) => {
+      expect(await faultsOf(seed)).toEqual([]);
+    },
+  );
+
+  test('control: not if the gateway reports no record as included', async () => {
+    const forget = ({ extensions }) =>
+      void Object.assign(extensions?.quorate?.counted ?? {}, { fields: {} });
+    expect(await faultsOf(1, forget)).not.toEqual([]);
+  });
+});
+
+test('a first count is repeated if a write overlaps it', async () => {
+  const { client } = await open('{ projects { nodes { id } } }', () => 0);
+  world.network.fate = (request) => (isWrite(request) ? { responseMs: 5_000 } : { requestMs: 300 });
+  const history = historyOf(client, count);
+  await pass(50);
+  void create(client, 'x');
+  await pass(10_000);
+  expect(history).toEqual([5]);
+});
+
+test('a count follows others while more writes are queued than a request can name', async () => {
+  const { client, history } = await open(count);
+  world.network.fate = (request) => ({ responseMs: isWrite(request) ? 700 : 300 });
+  for (let at = 0; at < 120; at++) void create(client, `n${at}`);
+  await pass(2_000);
+  await add('x');
+  await pass(4_000);
+  expect(history.slice(history.indexOf(124))).toEqual([124, 125]);
+});
+
+describe('beside a list with more pages, a count changes with the rows', () => {
+  const changes = [
+    ['is created', () => add('1'), '5 1cd'],
+    ['is deleted', () => run(mutations.remove, { id: 'c' }), '3 de'],
+    ['leaves', () => run(mutations.update, { id: 'c', input: { due: 1 } }), '3 de'],
+  ];
+  const describeList = ({ list }) => `${list.totalCount} ${idsOf(list)}`;
+
+  test.each(changes)('if a row %s just before an outage', async (_, change, expected) => {
+    const { history } = await open(paged, describeList);
+    world.network.fate = () => ({ status: 502 });
+    await change();
+    await pass(10_000);
+    expect(history).toEqual(['4 cde', expected]);
+  });
+
+  test('and not before them, if it is read while their events are late', async () => {
+    const { history } = await open(paged, describeList);
+    world.network.fate = () => ({ requestMs: 500 });
+    await add('x');
+    await pass(200);
+    world.network.socketDelayMs = 5_000;
+    await run(mutations.remove, { id: 'c' });
+    await pass(20_000);
+    expect(history).toEqual(['4 cde', '5 cde', '4 de', '4 def']);
+  });
+});
+
+test('a new row appears with its count, or after a second without it', async () => {
+  const text = '{ projects { nodes { id tasks { totalCount } } } }';
+  const { history } = await open(text, ({ projects }) =>
+    projects.nodes.map(({ tasks }) => tasks.totalCount).join(''),
+  );
+  for (const [id, delayMs] of [
+    ['q', 200],
+    ['r', 2_000],
+  ]) {
+    world.network.fate = () => ({ responseMs: delayMs });
+    world.network.socketDelayMs = delayMs;
+    await add(`of-${id}`, 1, id);
+    await run(mutations.project, { id });
+    await pass(20_000);
+  }
+  expect(history).toEqual(['6', '61', '610', '611']);
+});
+
+describe('with levels in headers', () => {
+  const at = (level) => ({ context: { live: false, headers: { 'quorate-consistency': level } } });
+
+  test('a weaker read does not replace the count', async () => {
+    const { client, history } = await open(count, countOf, at('QUORUM'));
+    const { execute } = world.gateway;
+    jest.spyOn(world.gateway, 'execute').mockImplementationOnce(async (...args) => {
+      const result = await execute(...args);
+      result.data.list.totalCount = 3;
+      return result;
+    });
+    await finish(client.query({ query: gql(count), fetchPolicy: 'network-only', ...at('ONE') }));
+    await pass(5_000);
+    expect(history).toEqual([4]);
+  });
+
+  test('a stronger query has the count read again', async () => {
+    const { client } = await open(count, countOf, at('ONE'));
+    await add('x');
+    const history = historyOf(client, count, countOf, at('QUORUM'));
+    await pass(5_000);
+    expect(history.at(-1)).toBe(5);
+  });
+});
+
+test('in an outage, eight lists make about as many requests as one, and recover together', async () => {
+  const failures = [];
+  for (const lists of [1, 8]) {
+    if (lists > 1) await world.close();
+    const { client } = await open('{ projects { nodes { id } } }', () => 0);
+    const histories = Array.from({ length: lists }, (_, at) =>
+      historyOf(client, count.replace('30', `${30 - at}`)),
+    );
+    await pass(5_000);
+    const fate = (world.network.fate = jest.fn(() => ({ status: 502 })));
+    await add('x');
+    await pass(30_000);
+    fate.mockClear();
+    await pass(300_000);
+    failures.push(fate.mock.calls.length);
+    world.network.fate = () => ({});
+    await pass(18_000);
+    expect(histories).toEqual(histories.map(() => [4, 5]));
+  }
+  expect(failures[1]).toBeLessThan(1.5 * failures[0]);
+});
