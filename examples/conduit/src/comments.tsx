@@ -52,7 +52,7 @@ export function Comments({ articleId }: { articleId: string }) {
   );
 }
 
-/** Clears without waiting for a gateway. The browser repeats the schema's check, because it may be offline. */
+/** Clears without waiting for a gateway. The browser repeats the schema's check, so that no refused text is cleared. */
 function CommentForm({ articleId }: { articleId: string }) {
   const report = useReport();
   const [addComment] = useMutation(AddCommentDocument);

@@ -215,7 +215,8 @@ describe.each([
     ],
     ['fails if no edit is valid', ['y'], ['BAD_USER_INPUT', 'NOT_FOUND', 'BAD_USER_INPUT'], []],
   ])('%s', async (_, codes, expected, saved) => {
-    await start(schema);
+    // The client leaves a pattern with flags to the gateway.
+    await start(schema.replace('minLength: 2', 'pattern: "(?s).."'));
     const page = await open('id title code');
     world.network.cut();
     const { id, ids, outcome } = await page.create({ ...own, code: 'x' });

@@ -1,7 +1,7 @@
 import { gql, type ApolloLink } from '@apollo/client';
 import type { DocumentNode, OperationDefinitionNode } from 'graphql';
 
-const query: DocumentNode = gql`
+export const joinQuery: DocumentNode = gql`
   query JoinSession {
     __typename
   }
@@ -15,10 +15,10 @@ export function createJoinOperation(template: ApolloLink.Operation): ApolloLink.
   let context: ApolloLink.OperationContext = { ...template.getContext() };
   const getContext = (): Readonly<ApolloLink.OperationContext> => context;
   return {
-    query,
+    query: joinQuery,
     variables: {},
     operationName: 'JoinSession',
-    operationType: (query.definitions[0] as OperationDefinitionNode).operation,
+    operationType: (joinQuery.definitions[0] as OperationDefinitionNode).operation,
     extensions: {},
     client: template.client,
     getContext,

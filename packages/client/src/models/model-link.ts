@@ -22,6 +22,7 @@ import { selectedFields } from './documents/selections.ts';
 import type { Response } from './data/response-reader.ts';
 import { deferred } from './exchange.ts';
 import { mayBeTyped, Recovery } from './live/recovery.ts';
+import { offlineRefusalOf } from './offline-refusal.ts';
 import { membersOf, type ModelCatalog } from './schema/catalog.ts';
 import { isTyped, just, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
@@ -69,7 +70,7 @@ export class ModelLink extends ApolloLink {
   #shared!: UserModelsDeps;
   #recovery!: Recovery;
   #written!: WrittenResults;
-  /** Pending while a mutation waits to learn its user. Later mutations wait behind it. */
+  /** Pending while a mutation waits to learn its user, or whether it is offline. Later mutations wait behind it. */
   #admitting: Promise<unknown> | undefined;
   #claimTimer: ReturnType<typeof setInterval> | undefined;
 
@@ -171,11 +172,13 @@ export class ModelLink extends ApolloLink {
     const login = this.#deps.identity.tryCheck();
     // A mutation belongs to the user who is signed in now, however long it waits below.
     const author = andThen(login, () => this.#current());
-    if (!this.#admitting && !(author instanceof Promise)) return this.#admit(call, author);
-    const admitted = Promise.all([author, this.#admitting]).then(([models]) =>
-      this.#admit(call, models),
+    const check = andThen(author, (models) => offlineRefusalOf(models, operation));
+    if (!this.#admitting && !check && !(author instanceof Promise))
+      return this.#admit(call, author);
+    const admitted = Promise.all([author, check, this.#admitting]).then(([models, refusal]) =>
+      refusal && models.isActive ? just(refusal as Result) : this.#admit(call, models),
     );
-    const admitting = Promise.allSettled([admitted]).then(() => {
+    const admitting = Promise.allSettled([admitted, this.#admitting]).then(() => {
       if (this.#admitting === admitting) this.#admitting = undefined;
     });
     this.#admitting = admitting;

@@ -6,6 +6,20 @@ export type FieldType =
   | { readonly kind: 'scalar' | 'enum' | 'object'; readonly name: string }
   | { readonly kind: 'list'; readonly item: FieldType };
 
+/** The arguments of `@check`. */
+export interface FieldCheck {
+  readonly min?: number;
+  readonly max?: number;
+  /** The `min` and `max` of a scalar that is stored as a string. */
+  readonly exact?: { readonly min?: string; readonly max?: string };
+  readonly minLength?: number;
+  readonly maxLength?: number;
+  readonly pattern?: string;
+  readonly minItems?: number;
+  readonly maxItems?: number;
+  readonly message?: string;
+}
+
 export interface Field {
   readonly name: string;
   readonly type: FieldType;
@@ -14,8 +28,8 @@ export interface Field {
   readonly defaultValue?: string;
   readonly merge?: 'counter' | 'set';
   /** From `@counter(min, max)`. */
-  readonly bounds?: object;
-  readonly check?: { readonly minItems?: number; readonly maxItems?: number };
+  readonly bounds?: Pick<FieldCheck, 'min' | 'max'>;
+  readonly check?: FieldCheck;
   readonly isImmutable?: true;
   readonly isCaseInsensitive?: true;
   readonly ignoresAccents?: true;
