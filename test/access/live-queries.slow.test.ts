@@ -56,7 +56,7 @@ describe('an index subscription', () => {
     withLiveQueries(async ({ world, here, there, write }) => {
       const [first, control] = [await follow(here, bob, open), await follow(here, admin, open)];
       for (const { events } of [first, control]) await events.return();
-      await write('posts/hidden', post('ada', 'done'));
+      for (const status of ['open', 'done']) await write('posts/hidden', post('ada', status));
       const take = await follow(there, bob, { ...open, after: first.cursor });
       const resumed = await follow(there, admin, { ...open, after: control.cursor });
       await world.sleep(1_000);

@@ -15,6 +15,7 @@ import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { MemoryReplica } from '../support/memory-replica/memory-replica.ts';
 import { eventually, openReplica } from '../support/store.ts';
+import { postgresChangeSource } from '../../src/replication/replica/postgres/changes/change-source.ts';
 
 let cluster, postgres;
 beforeAll(async () => {
@@ -116,6 +117,39 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
   beforeAll(() => {
     const options = { id: 'replica-1', incarnation: 'only-one', clock: systemClock };
     replica = kind === 'memory' ? new MemoryReplica(options) : postgres;
+  });
+
+  test.each([
+    ['a swap', (key, terms) => put(key, terms)],
+    ['an accept', async (key, terms) => accept(key, (await read(key)).cell, terms)],
+    ['a last-write-wins write', (key, terms) => keep(key, String(1e9 + counter), terms)],
+  ])('the log has the terms that %s removes', async (_name, store) => {
+    const overflow = '1!TOO_MANY_ELEMENTS';
+    const steps = [
+      [['1:a', '1:b!TOO'], undefined],
+      [['1:a', '1:b!TOO'], undefined],
+      [['1:a', '1:b!TOO', '1:c'], undefined],
+      [['1:b!TOO'], ['1:a', '1:c']],
+      [[overflow], ['1:b!TOO']],
+      [[overflow], [overflow]],
+      [[], [overflow]],
+    ];
+    await build();
+    const times = { clock: systemClock, connectMs: 10_000, queryTimeoutMs: 20_000 };
+    const log = await postgresChangeSource({ ...cluster.replicas[0], ...times }).open({
+      onLost() {},
+    });
+    const start = await log.head();
+    // The other key shares the statement, and removes nothing.
+    for (const [terms] of steps)
+      await Promise.all([store('a', termsAt(1, ...terms)), store('b', termsAt(1, '1:a'))]);
+    const page = await log.read(start, { ranges: [{ ...keyspace, from: '' }] });
+    log.close();
+    const changes = kind === 'memory' ? replica.changes.slice(-2 * steps.length) : page.changes;
+    const removedOf = (key) =>
+      changes.filter((one) => (one.ref ?? one).key === key).map((one) => one.removedTerms);
+    expect(removedOf('a')).toEqual(steps.map(([, removed]) => removed));
+    expect(removedOf('b')).toEqual(steps.map(() => undefined));
   });
 
   describe('a distinct scan', () => {

@@ -4,6 +4,7 @@ import { entryResolvers } from '../../src/api/graphql/resolvers/entries.ts';
 import { finish } from '../../src/base/runtime/time-slices.ts';
 import { isolate, watch, withIndex } from '../feed/live/support.ts';
 import { caller, follow } from '../feed/simulated.ts';
+import { withPauses } from '../../src/base/runtime/pauses.ts';
 
 const size = 1_500;
 const at = { keyspace: 'k', key: 'a' };
@@ -145,6 +146,20 @@ test('subscribers get the merge of large versions, and only the queries that it 
       expect(valueOf(ofSum.entries.get('a').entry)).toEqual(merged);
       expect([ofSum.log.at(-1), ofOther.log]).toEqual(['+a', []]);
       expect(steps.longest).toBeLessThan(size / 3);
+    },
+    { keyspace },
+  ));
+
+test('the hub does not wait for the merge that a live query needs', () =>
+  withIndex(
+    async ({ world, here, there }) => {
+      await watch(there, {});
+      await writeConcurrently(world, here);
+      const { cell } = (await here.store.get(caller, at, all)).entry;
+      const { storageName } = await here.store.keyspace(caller, 'k');
+      const change = { ...caller, storageName, key: 'b', cell: structuredClone(cell) };
+      const route = () => [...there.feed.hub.queries.route('r0', change)];
+      expect(withPauses(there.assembled.deps.clock, route)).toHaveLength(1);
     },
     { keyspace },
   ));

@@ -79,20 +79,19 @@ test('a key that expires during the scan leaves after the opening bookmark', () 
     expect((await events.next()).value).toMatchObject({ __typename: 'EntryLeft', key: 'a' });
   }));
 
-test('a gap follows if the scan fails, and only until it succeeds', () =>
-  withIndex(
-    async ({ world, here }) => {
-      let isSlow = true;
-      interceptFind(here, () => {
-        if (isSlow) throw new StoreError('READ_TIMEOUT', 'Slow.');
-      });
-      const { log } = await watch(here, {});
-      isSlow = false;
-      await world.sleep(25_000);
-      expect(log).toEqual(['gap']);
-    },
-    { settings: { maxStaleMs: 10_000 } },
-  ));
+test('a scan that keeps timing out causes no gap until it can succeed', () =>
+  withIndex(async ({ world, here }) => {
+    let isSlow = true;
+    interceptFind(here, () => {
+      if (isSlow) throw new StoreError('READ_TIMEOUT', 'Slow.');
+    });
+    const { log } = await watch(here, {});
+    await world.sleep(12_000);
+    expect(log).toEqual([]);
+    isSlow = false;
+    await world.sleep(25_000);
+    expect(log).toEqual(['gap']);
+  }));
 
 test('reads of unconfirmed keys back off while a replica is down', () =>
   withIndex(async ({ world, here, there }) => {

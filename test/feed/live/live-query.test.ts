@@ -202,7 +202,7 @@ test('a query at ONE starts without a quorum, and still reports departures', () 
     expect(take()).toEqual(['-old']);
     world.stopFaults();
     await world.sleep(20_000);
-    expect(take()).toEqual([]);
+    expect(take()).toContain('gap');
     await put(here, 'other', bob);
     await world.sleep(settleMs);
     expect(take()).toEqual([]);

@@ -5,6 +5,7 @@ import { Moves } from '../../simulation/world/moves.ts';
 import { Nemesis } from '../../simulation/world/nemesis.ts';
 import { caller } from '../simulated.ts';
 import { ofAda, put, remove, withIndex } from './support.ts';
+import { newestTimeUs } from '../../../src/data/feed/dedup/newest.ts';
 
 const keyspaces = [
   {},
@@ -15,6 +16,7 @@ const keyspaces = [
 const tightLimits = { maxKeys: 4, maxCatchUpRows: 12, queueEvents: 6, maxStaleMs: 4_000 };
 const faults = { crash: 3, freeze: 1, isolate: 1, oneWay: 2, everyMs: 900, lastMs: 2_000 };
 const index = { name: 'byOwner', fields: ['/owner', '/due/*'] };
+const foreignKey = 'key0';
 const [keyCount, activeMs] = [16, 6_000];
 
 /**
@@ -50,7 +52,10 @@ export async function runModel(seed, defects = {}) {
     await repair.settle();
     await Promise.race([world.sleep(12_000), Promise.all(running)]);
     const expected = await findAll(world.gateways[0], 'ALL');
-    differences = clients.flatMap((client) => client.differencesFrom(expected));
+    differences = clients.flatMap((client) => [
+      ...client.differencesFrom(expected),
+      ...client.faults,
+    ]);
   }, options);
   return differences;
 }
@@ -83,7 +88,8 @@ class Writer {
     const pick = (items) => items[Math.floor(this.random.next() * items.length)];
     const [gateway, level] = [pick(this.world.gateways), pick(this.levels)];
     if (this.random.next() < 0.15) return remove(gateway, key, level).catch(ignoreStoreError);
-    const value = { owner: pick(['ada', 'ada', 'bob']), due: pick([[1], [2, 7], [8], [9, 3]]) };
+    const owner = pick(key === foreignKey ? ['bob', 'cy'] : ['ada', 'ada', 'bob']);
+    const value = { owner, due: pick([[1], [2, 7], [8], [9, 3]]) };
     const overwrite = pick([true, true, false]);
     const ttlSeconds = pick([undefined, undefined, undefined, 2, 5]);
     const unique = { ...value, n: this.world.newValue() };
@@ -106,6 +112,9 @@ async function findAll({ store }, level) {
 /** Keeps a list as the guide says to. It applies no event while it reads, so events win over the pages. */
 class Client {
   list = new Map();
+  faults = [];
+  /** The last state that was delivered for each key since the last gap. */
+  #delivered = new Map();
   #cursor;
   #isStopped = false;
 
@@ -140,9 +149,10 @@ class Client {
     const args = { ...ofAda, toValue: '5', consistency: this.level, snapshot, after };
     const events = await gateway.feed.subscribe(caller, args);
     let bookmarksToLoad = after ? 0 : 1 + Number(snapshot);
-    if (!after) this.list.clear();
+    if (!after) for (const map of [this.list, this.#delivered]) map.clear();
     for await (const event of events) {
       const { __typename: type, entry } = event;
+      this.#check(event);
       if (type === 'EntryChanged') this.list.set(entry.key, valuesOf(entry));
       if (type === 'EntryLeft') this.list.delete(event.key);
       const isLoaded = type === 'FeedBookmark' && --bookmarksToLoad === 0;
@@ -150,6 +160,16 @@ class Client {
       if (bookmarksToLoad <= 0) this.#cursor = event.cursor;
       if (!this.#isStopped && this.random.next() < 0.12) return;
     }
+  }
+
+  #check({ __typename: type, entry, key = entry?.key }) {
+    if (type === 'FeedGap') this.#delivered.clear();
+    if (key === foreignKey)
+      this.faults.push(`${this.name}: an event names a key that never matched`);
+    if (!entry) return;
+    const [before, now] = [this.#delivered.get(key) ?? 0, newestTimeUs(entry.cell)];
+    if (now < before) this.faults.push(`${this.name}: ${key} went back to an older state`);
+    this.#delivered.set(key, now);
   }
 
   async #read(gateway) {

@@ -46,7 +46,7 @@ export const interceptReads = (intercept) => (source) => ({
   },
 });
 
-/** Subscribes and logs `+key` for EntryChanged, `-key` for EntryLeft, `gap`, and the code of an error. */
+/** Subscribes and logs `+key` for EntryChanged, `-key` for EntryLeft (`?key` if uncertain), `gap`, and the code of an error. */
 export async function watch(gateway, args) {
   const events = await gateway.feed.subscribe(caller, { ...ofAda, ...args });
   const { cursor } = (await events.next()).value;
@@ -58,7 +58,9 @@ export async function watch(gateway, args) {
   const collect = async () => {
     for await (const event of events) {
       watched.cursor = event.cursor;
-      if (event.__typename === 'EntryLeft') watched.log.push(`-${event.key}`);
+      if (event.__typename === 'FeedBookmark') watched.isStalled = event.isStalled === true;
+      if (event.__typename === 'EntryLeft')
+        watched.log.push(`${event.isUncertain ? '?' : '-'}${event.key}`);
       if (event.__typename === 'FeedGap') {
         watched.log.push('gap');
         watched.reasons.push(event.reason);

@@ -40,3 +40,19 @@ test.each([
   const { isComplete } = await lookup('key', reported);
   expect(row).toMatchObject({ isComplete, asked });
 });
+
+test.each([
+  ['is the same', 1, true],
+  ['was written again', 9, false],
+])(
+  'the lookup for a report that is old enough for a purge, if the key %s',
+  async (_, counter, isComplete) => {
+    const [reported, cell] = [1, counter].map((n) => ({
+      siblings: [],
+      context: new Map([['a', n]]),
+    }));
+    const read = async () => ({ cell, isComplete: true });
+    const lookup = detectingErasure(read, { purgedUpToUs: () => 5 }, { conflicts: 'SIBLINGS' });
+    expect(await lookup('key', reported)).toEqual({ cell, isComplete });
+  },
+);

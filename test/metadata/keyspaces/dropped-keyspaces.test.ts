@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
 import { Bench, me } from '../../support/bench.ts';
 import { statesOf } from '../../coordinator/range-world.ts';
+import { keyspaceCacheMs } from '../../../src/data/metadata/keyspaces/directory.ts';
 
 const dayMs = 24 * 3_600_000;
 const args = { keyspace: 'carts', key: 'k', value: '1' };
@@ -50,6 +51,15 @@ describe('the rows of a dropped keyspace', () => {
     expect(rows(bench, keyspace)).toBe(0);
   });
 
+  test('stay until no gateway reads them through its cache', async () => {
+    const bench = new Bench();
+    const keyspace = await dropped(bench);
+    await bench.clock.advance(keyspaceCacheMs);
+    expect(rows(bench, keyspace)).toBe(3);
+    await bench.clock.advance(2_000);
+    expect(rows(bench, keyspace)).toBe(0);
+  });
+
   test('are deleted automatically from a replica that was down', async () => {
     const bench = new Bench();
     const keyspace = await bench.keyspace('carts');
@@ -95,6 +105,7 @@ describe('the rows of a dropped keyspace', () => {
         await bench.replicas[2]!.inner.swap(ref, request, { deadlineMs: Infinity });
       }
     }
+    await bench.run(bench.gateway.directory.idle());
     expect(oldest.map((one) => rows(bench, one)).slice(0, 5)).toEqual([1, 1, 1, 1, 0]);
     expect((await left(bench))[0]?.split(',')).toHaveLength(100);
     bench.replicas[2]!.all(undefined);

@@ -23,6 +23,9 @@ export interface ExpiriesOptions {
 /** Each check scans all keys, so checks are spaced out. The upper limit allows for a wall clock that jumps. */
 const checkMs = { min: 100, max: 60_000 };
 const pageSize = 500;
+const retryMs = 5_000;
+
+type ScanOutcome = 'COMPLETE' | 'TOO_LONG' | 'FAILED';
 
 /**
  * Times the expiries of a live query's keys, because a replica logs an expiry only when the whole cell has expired.
@@ -34,6 +37,7 @@ export class Expiries {
   #untrackedAtMs = Infinity;
   #nextMs = Infinity;
   #cancel: Cancel | undefined;
+  #cancelRetry: Cancel | undefined;
   #isRunning = false;
   #isChecking = false;
   #isClosed = false;
@@ -64,13 +68,13 @@ export class Expiries {
     const { scan, clock, limits } = this.#options;
     if (!scan || !this.#needsScan) return undefined;
     [this.#needsScan, this.#isScanIncomplete] = [false, true];
-    const finish = (isComplete: boolean): void => {
-      this.#isScanIncomplete = !isComplete;
-      if (isComplete) return;
+    return this.#scan(scan).then((outcome) => {
+      this.#isScanIncomplete = outcome !== 'COMPLETE';
+      if (outcome === 'FAILED') this.#retry(scan);
+      if (outcome === 'COMPLETE') return;
       this.#untrackedAtMs = Math.min(this.#untrackedAtMs, clock.nowMs() + limits.maxStaleMs);
       this.#scheduleNext();
-    };
-    return scan.limiter.run(() => this.#watchSiblings(scan)).then(finish, () => finish(false));
+    });
   }
 
   /** `nowMs` is ahead of the clock if a replica has reported the expiry first. */
@@ -92,23 +96,42 @@ export class Expiries {
   }
 
   clear(): void {
+    this.#cancelRetry?.();
+    this.#cancelRetry = undefined;
     this.#expiresAtMs.clear();
     [this.#untrackedAtMs, this.#needsScan] = [Infinity, true];
     this.#schedule(Infinity);
   }
 
-  /** Returns whether it has read every match. */
-  async #watchSiblings(scan: ExpiryScan): Promise<boolean> {
-    if (this.#isClosed) return false;
+  /** Waits until a scan succeeds, so that an outage causes one gap. */
+  #retry(scan: ExpiryScan): void {
+    const { clock, onUntracked } = this.#options;
+    const attempt = async (): Promise<void> => {
+      const outcome = await this.#scan(scan);
+      if (this.#cancelRetry !== cancel) return;
+      if (outcome === 'FAILED') this.#retry(scan);
+      else onUntracked();
+    };
+    this.#cancelRetry?.();
+    if (this.#isClosed) return;
+    const cancel = (this.#cancelRetry = clock.after(retryMs, () => void attempt()));
+  }
+
+  #scan(scan: ExpiryScan): Promise<ScanOutcome> {
+    return scan.limiter.run(() => this.#watchSiblings(scan)).catch(() => 'FAILED');
+  }
+
+  async #watchSiblings(scan: ExpiryScan): Promise<ScanOutcome> {
+    if (this.#isClosed) return 'FAILED';
     const { maxScannedKeys } = this.#options.limits;
     let count = 0;
     for await (const { edges, hasNextPage } of scan.read(Math.min(pageSize, maxScannedKeys))) {
       for (const { entry } of edges)
         if (entry.live.length > 1 && !this.#expiresAtMs.has(entry.key)) this.watch(entry);
       count += edges.length;
-      if (count + Number(hasNextPage) > maxScannedKeys) return false;
+      if (count + Number(hasNextPage) > maxScannedKeys) return 'TOO_LONG';
     }
-    return true;
+    return 'COMPLETE';
   }
 
   #schedule(atMs: number): void {

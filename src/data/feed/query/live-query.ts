@@ -90,7 +90,7 @@ export class LiveQuery {
   readonly #unsettled = new Map<string, Unsettled>();
   /** For each state that the client knows, its number of live versions then, or 0 if it did not match. */
   #sent = new WeakMap<Cell, number>();
-  /** The keys that were sent as a join that no replica lists. A resumed query would miss their departure. */
+  /** The unsettled keys that no reachable replica may list. A resumed query would miss their departure. */
   readonly #unlisted = new Set<string>();
   readonly #reads: PendingReads;
   readonly #expiries: Expiries;
@@ -298,6 +298,10 @@ export class LiveQuery {
   #onRead(key: string, cell: Cell | undefined): void {
     const { seen } = this.#options;
     if (!cell) return this.#sendLatest(key, 0);
+    // At ONE, the client may have more than the quorum does.
+    const isAhead = !seen.needsConfirmation && seen.replaces(seen.lastEmitted(key) ?? cell, cell);
+    if (isAhead) this.#unlisted.add(key);
+    else this.#unlisted.delete(key);
     this.#emit(this.#decide(this.#entryOf(key, seen.lastEmitted(key) ?? cell), 0));
   }
 
@@ -330,7 +334,8 @@ export class LiveQuery {
     const isMatch = isKnown || this.#matches(entry);
     const state = this.#unsettled.get(key);
     this.#skipped?.settle(key, isMatch ? cell : undefined);
-    if (!this.#reads.has(key) && !seen.hasPending(key)) this.#settle(key);
+    const isListed = !isMatch || !this.#unlisted.has(key);
+    if (isListed && !this.#reads.has(key) && !seen.hasPending(key)) this.#settle(key);
     if (!isMatch) return this.#leave(entry, state);
     if (state) [state.matchedAtUs, state.isCertain] = [0, true];
     this.#expiries.watch(entry);

@@ -89,11 +89,17 @@ export class Subscription<T> implements Subscriber {
 
   /** Resolves once the feed is live and the first bookmark is queued. Returns false if no replica was reachable. */
   async start(readyMs: number, { bookmark = true } = {}): Promise<boolean> {
-    const { hub, after, clock } = this.#options;
+    const { hub } = this.#options;
     hub.attach(this);
     const joined = await hub.waitUntilJoined(this, readyMs);
     if (joined > 0 && this.#query) await this.#query.prepare();
     if (joined === 0 || this.queue.closed) return false;
+    this.#open(bookmark);
+    return true;
+  }
+
+  #open(bookmark: boolean): void {
+    const { after, clock } = this.#options;
     for (const replica of this.holders.replicas) this.#progress.get(replica);
     this.#started = true;
     const gap = openingGap(this.#options) ?? this.#earlyGap;
@@ -107,7 +113,6 @@ export class Subscription<T> implements Subscriber {
     this.#warmUp = this.#catchUp.warmUpAll();
     void this.#catchUpWith(this.#progress.replicasIn('catching'), true);
     this.#scheduleBookmark();
-    return true;
   }
 
   onJoined(replica: string, position: ChangePosition): void {
@@ -376,6 +381,8 @@ export class Subscription<T> implements Subscriber {
     this.#progress.raiseHorizon(clock.nowMs() * 1000);
     if (this.#evictionsAtWarning === seen.evictions) return;
     this.#evictionsAtWarning = seen.evictions;
+    // The client's read may miss a state that was sent at ONE, which its next report must then send again.
+    this.#resetSeen();
     this.#emit({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
   }
 

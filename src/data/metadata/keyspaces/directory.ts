@@ -86,7 +86,6 @@ export class Directory {
   readonly #records: SystemRecords<KeyspaceRecord>;
   /** One `Keyspace` object per record, because placements are memoized by object identity. */
   readonly #keyspaces = new WeakMap<KeyspaceRecord, Keyspace>();
-  readonly #pendingRemovals = new Set<Promise<boolean>>();
   readonly requiredVersions: RequiredVersions;
   readonly dropped: DroppedKeyspaces;
   /** Called after this gateway has dropped a keyspace with a unique index. */
@@ -438,17 +437,14 @@ export class Directory {
     });
     if (!record) return false;
     const { storageName } = keyspaceOf(tenant, name, record);
-    const removal = this.dropped
-      .remove(tenant, storageName)
-      .finally(() => this.#pendingRemovals.delete(removal));
-    this.#pendingRemovals.add(removal);
+    this.dropped.removeSoon(tenant, storageName);
     if (record.catalog?.indexes.some(({ unique }) => unique)) this.onUniqueDropped();
     return true;
   }
 
-  /** Resolves when the row deletions started by `drop` have finished. */
+  /** Finishes the row deletions that `drop` has scheduled, without waiting for their time. */
   async idle(): Promise<void> {
-    await Promise.allSettled(this.#pendingRemovals);
+    await this.dropped.finishRemovals();
   }
 
   async #checkLeaderRegion(tenant: string, name: string, changes: KeyspaceChanges): Promise<void> {

@@ -22,6 +22,8 @@ interface Leftover {
   readonly left: DroppedGeneration;
 }
 
+/** Exceeds `keyspaceCacheMs`. A gateway that has not seen the drop would take half-erased keys for older states. */
+const removeAfterMs = 5_000;
 const removeTimeoutMs = 60_000;
 const sweepEveryMs = 300_000;
 /**
@@ -41,6 +43,8 @@ export class DroppedKeyspaces {
   readonly #deps: DroppedKeyspacesDeps;
   /** When each leftover is due for its next sweep. The interval grows with its age. */
   readonly #nextSweepMs = new Map<string, number>();
+  /** Each function starts a scheduled removal, or returns the one that is running. */
+  readonly #removals = new Set<() => Promise<unknown>>();
 
   constructor(deps: DroppedKeyspacesDeps) {
     this.#deps = deps;
@@ -50,11 +54,27 @@ export class DroppedKeyspaces {
   start(): Loop {
     const { clock, log, duty } = this.#deps;
     const options = { clock, log, duty, name: 'dropped keyspaces', everyMs: sweepEveryMs };
-    return repeatOnDuty(options, () => this.sweep());
+    return repeatOnDuty(options, () => this.sweep(clock.nowMs() - removeAfterMs));
+  }
+
+  removeSoon(tenant: string, storageName: string): void {
+    let running: Promise<unknown> | undefined;
+    const start = (): Promise<unknown> => {
+      cancel();
+      return (running ??= this.remove(tenant, storageName).finally(() =>
+        this.#removals.delete(start),
+      ));
+    };
+    const cancel = this.#deps.clock.after(removeAfterMs, () => void start());
+    this.#removals.add(start);
+  }
+
+  async finishRemovals(): Promise<void> {
+    await Promise.allSettled([...this.#removals].map((start) => start()));
   }
 
   /** Sweeps every leftover that is due. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT if the directory cannot be read. */
-  async sweep(): Promise<void> {
+  async sweep(droppedByMs = Infinity): Promise<void> {
     const rows = await this.#deps.records.list('');
     const leftovers = rows.flatMap(({ key, record }) =>
       record.left.map((left): Leftover => ({ key, record, left })),
@@ -62,7 +82,8 @@ export class DroppedKeyspaces {
     const pendingNames = new Set(leftovers.map(nameOf));
     for (const name of this.#nextSweepMs.keys())
       if (!pendingNames.has(name)) this.#nextSweepMs.delete(name);
-    for (const leftover of leftovers) await this.#sweepLeftover(leftover);
+    for (const leftover of leftovers)
+      if (leftover.left.droppedAtMs <= droppedByMs) await this.#sweepLeftover(leftover);
   }
 
   /** Deletes the keyspace's rows from all replicas, in bounded batches. Returns false if any replica failed. */

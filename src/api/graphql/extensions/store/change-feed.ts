@@ -96,7 +96,7 @@ async function toEvent<T>(event: FeedEvent, feed: OpenFeed): Promise<ChangeEvent
         transactionId: event.transaction ?? null,
       };
     case 'FeedBookmark':
-      return { __typename: 'FeedBookmark', cursor };
+      return { __typename: 'FeedBookmark', cursor, ...(event.isStalled && { isStalled: true }) };
     case 'FeedGap':
       return { __typename: 'FeedGap', cursor, reason: event.reason };
   }

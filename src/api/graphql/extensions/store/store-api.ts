@@ -197,5 +197,5 @@ export type ChangeEvent<T = unknown> =
       readonly key: string;
       readonly transactionId: string | null;
     }
-  | { readonly __typename: 'FeedBookmark'; readonly cursor: string }
+  | { readonly __typename: 'FeedBookmark'; readonly cursor: string; readonly isStalled?: true }
   | { readonly __typename: 'FeedGap'; readonly cursor: string; readonly reason: string };

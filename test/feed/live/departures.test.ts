@@ -1,0 +1,95 @@
+import { expect, jest, test } from '@jest/globals';
+import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
+import { isolate, put, remove, watch, withIndex } from './support.ts';
+
+const [ada, bob, cy] = ['ada', 'bob', 'cy'].map((owner) => ({ owner }));
+const settleMs = 2_500;
+const merging = { keyspace: { conflicts: 'MERGE' } };
+
+test.each([
+  ['MERGE', 'ONE'],
+  ['MERGE', 'QUORUM'],
+  ['LAST_WRITE_WINS', 'ONE'],
+])(
+  'a query of a %s keyspace at %s reads nothing, and ignores other lists',
+  (conflicts, consistency) =>
+    withIndex(
+      async ({ world, here, there }) => {
+        for (let n = 0; n < 10; n++) await put(there, `k${n}`, n < 8 ? ada : bob);
+        const reads = ['find', 'get'].map((name) => jest.spyOn(here.store, name));
+        const { log } = await watch(here, { consistency });
+        for (const write of [
+          () => put(there, 'k9', cy),
+          () => remove(there, 'k8'),
+          () => put(there, 'k7', cy),
+          () => remove(there, 'k6'),
+          () => put(there, 'k5', { ...ada, due: 1 }),
+        ]) {
+          await world.sleep(settleMs);
+          await write();
+        }
+        await world.sleep(settleMs);
+        expect(log).toEqual(['-k7', '-k6', '+k5']);
+        expect(reads.flatMap(({ mock }) => mock.calls)).toEqual([]);
+      },
+      { keyspace: { conflicts }, settings: { maxKeys: 3 } },
+    ),
+);
+
+test('a key that moves between the ranges of one query does not leave it', () =>
+  withIndex(async ({ world, here }) => {
+    await put(here, 'a', bob);
+    const ranges = [{ equal: ['"ada"'] }, { equal: ['"bob"'] }];
+    const { log } = await watch(here, { equal: undefined, ranges, snapshot: true });
+    for (const value of [ada, cy, cy]) {
+      await world.sleep(settleMs);
+      await put(here, 'a', value);
+    }
+    expect(log).toEqual(['+a', '+a', '-a']);
+  }, merging));
+
+test('a key leaves although its list has only an overflow entry before and after', () =>
+  withIndex(
+    async ({ world, here }) => {
+      const tags = Array.from({ length: 1_001 }, (_, n) => n);
+      await put(here, 'a', { tags: [...tags, 'ada'] });
+      const { log } = await watch(here, { index: 'byTag' });
+      await put(here, 'a', { tags });
+      await world.sleep(settleMs);
+      expect(log).toEqual(['?a']);
+    },
+    { index: { name: 'byTag', fields: ['/tags/*'] } },
+  ));
+
+test('a key leaves although the only replica that lists it is down', () =>
+  withIndex(
+    async ({ world, here, there }) => {
+      const { log } = await watch(here, {});
+      isolate(world, there, 'r1', 'r2');
+      await world.sleep(settleMs);
+      await put(there, 'a', ada, { level: 'ONE' });
+      await world.sleep(300);
+      world.servers[0].crash();
+      await world.sleep(5_000);
+      await put(here, 'a', bob, { level: 'QUORUM' });
+      await world.sleep(settleMs);
+      expect(log).toEqual(['+a', '-a']);
+    },
+    { keyspace: { conflicts: 'LAST_WRITE_WINS' } },
+  ));
+
+test('a gap precedes an older state if the replica with the newer one is down', () =>
+  withIndex(async ({ world, here, there }) => {
+    const first = await watch(there, {});
+    isolate(world, there, 'r1', 'r2');
+    await world.sleep(settleMs);
+    await put(here, 'a', { ...ada, due: 1 });
+    await put(there, 'a', { ...ada, due: 2 }, { level: 'ONE' });
+    await world.sleep(300);
+    world.servers[0].crash();
+    expect(first.entries.get('a').entry.live[0].value).toContain('"due":2');
+    await first.close();
+    const { log, reasons } = await watch(here, { after: first.cursor });
+    await world.sleep(5_000);
+    expect([log[0], reasons]).toEqual(['gap', [gapReasons['behind']]]);
+  }, merging));

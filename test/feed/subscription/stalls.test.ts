@@ -1,0 +1,25 @@
+import { expect, test } from '@jest/globals';
+import { watch, withIndex } from '../live/support.ts';
+
+test.each([{}, { index: null, equal: null }])(
+  'bookmarks say whether enough replicas respond for the level: %j',
+  (args) =>
+    withIndex(
+      async ({ world, here }) => {
+        const levels = ['ONE', 'QUORUM', 'ALL'];
+        const open = await Promise.all(
+          levels.map((consistency) => watch(here, { ...args, consistency })),
+        );
+        const stalledAfter = async (replica, action) => {
+          world.servers[replica][action]();
+          await world.sleep(8_000);
+          return levels.filter((_, at) => open[at].isStalled);
+        };
+        expect(await stalledAfter(0, 'crash')).toEqual(['ALL']);
+        expect(await stalledAfter(1, 'crash')).toEqual(levels);
+        expect(await stalledAfter(0, 'recover')).toEqual(['ALL']);
+        expect(await stalledAfter(1, 'recover')).toEqual([]);
+      },
+      { settings: { bookmarkMs: 300_000 } },
+    ),
+);
