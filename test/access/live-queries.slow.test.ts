@@ -54,6 +54,7 @@ describe('an index subscription', () => {
 
   test('resuming gives a gap, and no EntryLeft for a hidden key that changed meanwhile', () =>
     withLiveQueries(async ({ world, here, there, write }) => {
+      await write('posts/hidden', post('ada', 'open'));
       const [first, control] = [await follow(here, bob, open), await follow(here, admin, open)];
       for (const { events } of [first, control]) await events.return();
       for (const status of ['open', 'done']) await write('posts/hidden', post('ada', status));

@@ -24,15 +24,15 @@ test.each([
   ['keys', { keys: ['posts/before', 'posts/after', 'posts/later'] }, '-'],
   ['an index', { index: 'byStatus', equal: ['"open"'] }, 'left '],
 ])(
-  'a subscriber to %s hears of a write that hides a key only if time had revealed it',
+  'a subscriber to %s gets a gap when time reveals a key, and hears of a write that hides it again',
   (_, args, left) =>
     withPosts(async ({ world, here, write }) => {
       await write('before', 10_000);
       const take = await follow(here, bob, args);
       await write('after', 10_000);
       await write('later', 600_000);
-      await world.sleep(15_000);
-      expect(take()).toEqual([]);
+      await world.sleep(17_000);
+      expect(new Set(take())).toEqual(new Set(['gap']));
       await write('before', undefined, { status: 'done' });
       await write('after', undefined);
       await write('later', undefined);
@@ -40,12 +40,33 @@ test.each([
     }),
 );
 
-test('past the limit on remembered values, the subscriber gets a gap instead', () =>
+test('a key that is postponed or deleted before its time causes no gap', () =>
   withPosts(async ({ world, here, write }) => {
-    for (const id of ['a', 'b', 'c']) await write(id, 10_000, { text: 'x'.repeat(200_000) });
+    await write('postponed', 10_000);
     const take = await follow(here, bob, { prefix: 'posts/' });
+    await write('deleted', 10_000);
+    await write('postponed', 600_000);
+    await here.delete(admin, 'posts/deleted');
+    await world.sleep(30_000);
+    expect(take()).toEqual([]);
+  }));
+
+test('a time that the view had no capacity for is found again', () =>
+  withPosts(async ({ world, here, write }) => {
+    for (let n = 0; n < 70; n++) await write(n, 100_000);
+    await write('0-last', 120_000);
+    const take = await follow(here, bob, { prefix: 'posts/' });
+    for (let n = 0; n < 70; n++) await write(n, undefined);
+    await world.sleep(80_000);
+    expect(take()).toEqual([]);
     await world.sleep(15_000);
-    await write('c', undefined);
-    await world.sleep(2_000);
     expect(take()).toContain('gap');
+  }));
+
+test('a view that is too large to track gets a gap every ten seconds', () =>
+  withPosts(async ({ world, here }) => {
+    await here.fill(5_300, (n) => [`posts/${n}`, {}]);
+    const take = await follow(here, bob, { prefix: 'posts/' });
+    await world.sleep(25_000);
+    expect(take()).toEqual(['gap', 'gap']);
   }));

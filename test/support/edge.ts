@@ -4,6 +4,7 @@ import { silentLog } from '../../src/base/runtime/log.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { noTracing } from '../../src/base/runtime/tracing.ts';
 import { systemRandom } from '../../src/base/runtime/random.ts';
+import { protectFeed } from '../../src/security/access/feed/protected-feed.ts';
 import { Admission } from '../../src/security/quotas/admission.ts';
 import { limitStore } from '../../src/security/quotas/limited-store.ts';
 import { StorageUsage } from '../../src/security/quotas/storage-usage.ts';
@@ -43,6 +44,15 @@ export interface MemoryEdge extends Edge {
   drain(): Promise<void>;
 }
 
+/** Applies the filters of subscriptions, but no access rules. */
+function withFilters({ feed }: MemoryStore, metrics: GatewayDeps['metrics']): MemoryStore['feed'] {
+  const deps = { coordinator: { clock: systemClock, metrics }, directory: { find: () => {} } };
+  const filtered = protectFeed(deps as never, feed);
+  const subscribe: typeof feed.subscribe = (caller, args) =>
+    'filter' in args ? filtered.subscribe({ ...caller, role: 'READER' }, args) : feed.subscribe(caller, args);
+  return Object.create(feed, { subscribe: { value: subscribe } });
+}
+
 /** Starts a real gateway backed by an in-memory store. */
 export async function startMemoryEdge(
   changes: Partial<GatewayDeps> = {},
@@ -58,7 +68,7 @@ export async function startMemoryEdge(
   const server = createGatewayServer({
     store: limitStore({ store, admission, sizes }),
     usage: new UsageReport({ clock: systemClock, admission, exchange: undefined, sizes, store }),
-    changes: memory.feed,
+    changes: withFilters(memory, metrics),
     // The memory store has no policy layer. See test/gateway/isolation.slow.test.ts for a gateway with one.
     rules: { validate: async () => {}, checkAccess: async () => ({ allowed: false, rules: [] }) },
     authenticator: createAuthenticator({

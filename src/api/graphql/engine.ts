@@ -189,12 +189,14 @@ export function createEngine(
     },
     async subscribe(operation) {
       const startedMs = services.clock.monotonicMs();
+      const mapResult = (event: ExecutionResult) => withPlan(mask(event), operation.context);
       const openStream = (onEnd: () => void) =>
-        subscriptions.add(() => start(operation), { mapResult: mask, toErrorResult, onEnd });
+        subscriptions.add(() => start(operation), { mapResult, toErrorResult, onEnd });
       const started = await quotaGate.openSubscription(operation, openStream).catch(toErrorResult);
       const result = Symbol.asyncIterator in started ? started : mask(started);
       const errorResult = Symbol.asyncIterator in result ? {} : result;
       recordOperation(operation, errorResult, services.clock.monotonicMs() - startedMs);
+      warnOfScans?.(operation.context);
       return result;
     },
     endSubscriptions: () => subscriptions.end(),

@@ -71,6 +71,11 @@ export function createMetrics() {
       'Scans of a USER that the READ rules narrowed, by kind: query or subscription',
       ['kind'],
     ),
+    viewEvents: counter(
+      'quorate_subscription_tracking_total',
+      'Seeds and scheduled gaps of subscriptions with access rules or a filter, by kind',
+      ['kind'],
+    ),
     antiEntropyKeys: counter(
       'quorate_anti_entropy_keys_total',
       'Keys processed by anti-entropy, by outcome',

@@ -21,6 +21,7 @@ export type LookupResult =
 /** The inputs that all conditions of a request share. */
 export interface Requester {
   readonly claims: Claims;
+  /** NaN makes the time an unknown input. */
   readonly nowMs: number;
   /** Set if the rules are those of a model. */
   readonly recordType?: Type | undefined;
@@ -47,7 +48,7 @@ interface ConditionFacts {
 }
 
 export const maxLookups = 10;
-const maxLoopItems = 1_000;
+export const maxLoopItems = 1_000;
 
 /**
  * The budget charges for the size of each input every time it is read, which bounds the work that a loop can repeat.
@@ -97,7 +98,10 @@ export class Scope {
 
   variable(name: string): Value {
     if (name === 'value' || name === 'newValue') return this.#record(this.#variables?.[name]);
-    if (name === 'now') return new Timestamp(BigInt(Math.floor(this.#requester.nowMs)) * nsPerMs);
+    if (name === 'now') {
+      const ms = Math.floor(this.#requester.nowMs);
+      return Number.isNaN(ms) ? this.#unknown() : new Timestamp(BigInt(ms) * nsPerMs);
+    }
     if (name === 'auth') {
       this.charge(claimsCost);
       return authOf(this.#requester.claims);

@@ -13,7 +13,7 @@ export interface AccessDeps {
   readonly store: StoreLayer;
   /** Serves the reads that the rules themselves need. Quotas do not apply to them. */
   readonly unlimitedStore: Pick<Store, 'get' | 'getMany' | 'range' | 'find'>;
-  readonly directory: Pick<Directory, 'findRecent'>;
+  readonly directory: Pick<Directory, 'find' | 'findRecent'>;
   /** Reports whether a keyspace is on more replicas than each of its keys. */
   readonly isSpread: (tenant: string, keyspace: string) => Promise<boolean>;
   readonly transactionRecords: Pick<TransactionRecords, 'read'>;

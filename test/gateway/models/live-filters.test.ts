@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { silentLog } from '../../../src/base/runtime/log.ts';
 import { until } from '../../support/socket.ts';
 import { startModels } from './support.ts';
 
@@ -28,4 +29,19 @@ test.each([
     { extensions: { code: 'GRAPHQL_VALIDATION_FAILED' } },
   ]);
   await until(() => edge.memory.listeners() === 0);
+});
+
+test.each([
+  ['title', true],
+  ['id', false],
+])('a filter on %s is reported as checking every write: %s', async (field, isFullScan) => {
+  const warnings = [];
+  const log = Object.create(silentLog, { warn: { value: (_, text) => warnings.push(text) } });
+  const socket = await (await startModels({ a: sdl }, { mode: 'dev', log })).connect('a');
+  const query = `subscription { tasksChanged(where: { ${field}: { eq: "one" } }) ${selection} }`;
+  socket.send({ type: 'subscribe', id: 'feed', payload: { query, extensions: { plan: true } } });
+  expect((await socket.next()).payload.extensions).toMatchObject({ plan: [{ isFullScan }] });
+  expect(warnings).toEqual(
+    isFullScan ? [expect.stringMatching(/every write to Task.*@index/)] : [],
+  );
 });

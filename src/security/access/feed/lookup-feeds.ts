@@ -35,19 +35,15 @@ export class LookupFeeds {
   }
 
   /**
-   * Follows single keys in the keyspaces where that needs fewer replicas. `decidesAll` must return true only if the
-   * request's lookups then decide every row, because a later row could otherwise depend on a key that has no feed.
+   * Follows single keys in the keyspaces where that needs fewer replicas. The request's lookups must decide every row,
+   * because a later row could otherwise depend on a key that has no feed.
    */
-  static async narrowest(
-    request: UserRequest,
-    decidesAll: () => boolean | Promise<boolean>,
-  ): Promise<LookupFeeds> {
+  static async narrowest(request: UserRequest): Promise<LookupFeeds> {
     const { deps, caller, rules, lookups } = request;
     const spread: string[] = [];
     for (const keyspace of keyspacesDecidingReads(rules))
       if (await deps.isSpread(caller.tenant, keyspace)) spread.push(keyspace);
-    const isNarrow = spread.length > 0 && (await decidesAll()) && lookups.size <= maxKeys;
-    return new LookupFeeds(request, isNarrow ? spread : []);
+    return new LookupFeeds(request, lookups.size <= maxKeys ? spread : []);
   }
 
   of(lookup: KeyRef): LookupFeed {

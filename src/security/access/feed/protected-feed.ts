@@ -1,20 +1,18 @@
 import type { Feed } from '../../../data/feed/change-event.ts';
+import type { FilteredArguments } from '../../../data/feed/filter-contract.ts';
 import type { AccessDeps } from '../access-deps.ts';
-import { redactError } from '../redact.ts';
 import { notForUsers } from '../store/user-store.ts';
-import { subscribeAsUser } from './user-subscription.ts';
+import { ViewSubscription } from './view-subscription.ts';
 import { ViewWatch } from './view-watch.ts';
 
-/** Wraps a feed so that access rules apply to the USER role. The requests of other roles pass through. */
+/** Wraps a feed so that access rules apply to the USER role. It also applies the filters of all roles. */
 export function protectFeed(accessDeps: AccessDeps, feed: Feed): Feed {
   const deps = { ...accessDeps, feed, views: new ViewWatch(accessDeps, feed) };
   return {
-    subscribe(caller, args) {
-      if (caller.role !== 'USER') return feed.subscribe(caller, args);
-      return subscribeAsUser(deps, caller, args).catch((error: unknown) => {
-        throw redactError(error, () => '');
-      });
-    },
+    subscribe: (caller, args: FilteredArguments) =>
+      caller.role === 'USER' || args.filter
+        ? new ViewSubscription(deps, caller, args).start()
+        : feed.subscribe(caller, args),
     history: (caller, args) =>
       caller.role === 'USER' ? notForUsers() : feed.history(caller, args),
     close: () => feed.close(),

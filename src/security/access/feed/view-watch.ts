@@ -10,13 +10,14 @@ import { wholeFeedOf, type LookupFeed } from './lookup-feeds.ts';
 import type { View } from './view.ts';
 
 export interface Watcher {
-  readonly view: View;
+  view: View;
   /** Called after every poll. `mayHaveChanged` reports changes to a looked-up keyspace since the previous one. */
-  onPolled(mayHaveChanged: (keyspace: string) => boolean): void;
+  onPolled(view: View, mayHaveChanged: (keyspace: string) => boolean): void;
 }
 
 export interface Watch {
   readonly stop: Cancel;
+  replace(view: View): void;
   /** Follows the feeds of the watcher's current view. Resolves once no change of a lookup can pass unnoticed. */
   follow(): Promise<void>;
 }
@@ -46,7 +47,11 @@ export class ViewWatch {
       this.#polls.delete(id);
     };
     poll.watchers.add(watcher);
-    return { stop, follow: () => poll.follow(watcher) };
+    const replace = (view: View): void => {
+      view.isFeedDown = watcher.view.isFeedDown;
+      watcher.view = view;
+    };
+    return { stop, replace, follow: () => poll.follow(watcher) };
   }
 }
 
@@ -111,7 +116,7 @@ class KeyspacePoll {
       );
       // The feed itself reports a dropped keyspace.
       if (keyspace) view.compare(keyspace, latest);
-      watcher.onPolled(mayHaveChanged);
+      watcher.onPolled(view, mayHaveChanged);
     }
     this.#closeUnusedFeeds();
     if (this.watchers.size > 0) for (const hints of this.#hints.values()) hints.maintain();

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import type { KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { detached } from '../../../base/runtime/detached.ts';
+import { inSlice } from '../../../base/runtime/time-slices.ts';
 import { evictedError, type FeedMemory, type Holding } from '../../../data/feed/feed-memory.ts';
-import { VisibleKeys } from '../../../data/feed/live/visible-keys.ts';
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { hasSameEffect } from '../../../data/rules/lookup-effects.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
@@ -14,14 +14,11 @@ import { lookupId, type Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
 import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
-import { randomScale } from '../store/index-scan-limit.ts';
 import type { UserRequest } from '../user-request.ts';
+import { withVisibleMembers } from '../visible-members.ts';
 import { LookupFeeds, type LookupFeed } from './lookup-feeds.ts';
-import { ScheduledKeys } from './scheduled-keys.ts';
-import type { Rows, Watched } from './watched.ts';
-
-/** LEFT: the user could see the key before this change. UNKNOWN: the key is hidden now, and may have been visible. */
-export type Visibility = 'VISIBLE' | 'LEFT' | 'HIDDEN' | 'UNKNOWN';
+import { Timetable } from './timetable.ts';
+import type { SeedScan, Watched } from './watched.ts';
 
 /** A change of a key, with its state unless it has only left an index selection. */
 export interface Change {
@@ -31,8 +28,10 @@ export interface Change {
   readonly seenMs: number | undefined;
 }
 
+type OnVisible = (entry: Entry) => Promise<boolean>;
+
 /** Beyond these limits a view stops tracking keys and lookups individually, and its subscriber gets gaps instead. */
-const maxSeedRows = 5_000;
+export const maxSeedRows = 5_000;
 const maxLookups = 1_000;
 /** The part of a request's memory for lookups that a view may keep, beyond those of its plan. */
 const lookupShare = 1 / 8;
@@ -40,7 +39,7 @@ const lookupShare = 1 / 8;
 const maxLookupAgeMs = 1_000;
 
 /**
- * The keys of a subscription that a user may see, under one version of the rules and of each looked-up key. A view
+ * A user's access to the keys of a subscription, under one version of the rules and of each looked-up key. A view
  * never changes its mind: when an input changes it becomes outdated, and the subscription replaces it.
  */
 export class View {
@@ -55,15 +54,25 @@ export class View {
   feeds: LookupFeeds;
   /** Reports whether a feed is unavailable, so that a reread is the only way to notice a change. */
   isFeedDown: (feed: LookupFeed) => boolean = () => false;
-  readonly #watched: Watched;
-  readonly #candidates: readonly Candidate[];
-  readonly #visible = new VisibleKeys();
-  readonly #scheduled: ScheduledKeys;
+  readonly watched: Watched;
+  readonly candidates: readonly Candidate[];
+  /** Set if the time can change the verdict on single rows. */
+  timetable: Timetable | undefined;
   readonly #readsTime: boolean;
   readonly #looksUp: boolean;
-  readonly #planBytes: number;
   readonly #maxLookupBytes: number;
   readonly #holding: Holding | undefined;
+  #planBytes: number;
+  /** The verdict on all matches of a query, and whether the view follows its inputs. */
+  #matches: { verdict: RuleVerdict; isFollowed: boolean } = {
+    verdict: 'UNDECIDED',
+    isFollowed: false,
+  };
+  /** False until a scan has reached the last row or its limit. */
+  #isScanned = false;
+  /** True if the rules have not been evaluated on all the rows that can matter. */
+  #isPartial = false;
+  #hasPastChange = false;
   #chargedLookups = 0;
   #isEvicted = false;
   #isOutdated = false;
@@ -83,7 +92,15 @@ export class View {
       const message = `The access rules need ${size} lookups for these keys (limit ${maxLookups}). Watch fewer keys in one subscription.`;
       throw badInput(message, 'keys', { limit: maxLookups, value: size });
     }
-    return new View(request, watched, candidates, memory);
+    const view = new View(request, watched, candidates, memory);
+    // If a read fails, the view checks each row and follows whole keyspaces.
+    await view.#simplify().catch((error: unknown) => {
+      if (error instanceof StoreError) return;
+      view.close();
+      throw error;
+    });
+    if (view.#readsTime && !view.isUniform) view.timetable = new Timetable(request);
+    return view;
   }
 
   private constructor(
@@ -93,7 +110,7 @@ export class View {
     feedMemory: FeedMemory | undefined,
   ) {
     this.request = request;
-    // The feed's spare EntryLeft events depend on how many keys match, so they are filtered if any key may be hidden.
+    // An index is not ordered by key, so no extent can leave out its hidden keys.
     this.isDecided =
       watched.kind === 'index'
         ? allowsEveryKey(candidates)
@@ -101,11 +118,11 @@ export class View {
     this.id = idOf(candidates);
     this.feeds = new LookupFeeds(request);
     this.#version = request.keyspace.version ?? 0;
-    this.#watched = watched;
-    this.#candidates = candidates;
-    this.#scheduled = new ScheduledKeys(request);
-    this.#readsTime = request.rules.some(({ condition }) => condition?.variables.has('now'));
-    this.#looksUp = request.rules.some(({ condition }) => !!condition?.lookups.length);
+    this.watched = watched;
+    this.candidates = candidates;
+    const rules = request.rules.filter(({ allow }) => allow.includes('READ'));
+    this.#readsTime = rules.some(({ condition }) => condition?.variables.has('now'));
+    this.#looksUp = rules.some(({ condition }) => !!condition?.lookups.length);
     this.#planBytes = request.lookups.bytes;
     const memory = new LookupMemory(request.deps.openWorkspace, request.caller);
     this.#maxLookupBytes = lookupShare * memory.maxBytes;
@@ -124,98 +141,120 @@ export class View {
 
   /** The range to narrow the subscription to. Undefined if no key can be visible. */
   get extent(): KeyBounds | undefined {
-    if (this.#watched.kind !== 'range') return this.#candidates[0] && {};
-    const ranges = rangesOf(this.#candidates);
+    if (this.watched.kind !== 'range') return this.candidates[0] && {};
+    const ranges = rangesOf(this.candidates);
     return ranges[0] && { from: ranges[0].from, to: ranges.at(-1)?.to };
   }
 
   /** True if the view filters an index. The feed's cursors, and its events after resuming, depend on hidden matches. */
   get hidesMatches(): boolean {
-    return this.#watched.kind === 'index' && !this.isDecided;
+    return this.watched.kind === 'index' && !this.isDecided;
   }
 
   get isOutdated(): boolean {
     return this.#isOutdated || this.#isInterrupted;
   }
 
+  /** True if no write can hide a key that stays in the source, or reveal one. The rules then need no tracked keys. */
+  get isUniform(): boolean {
+    return this.isDecided || (this.#matches.isFollowed && this.#matches.verdict === 'ALLOW');
+  }
+
+  /** True if a lookup or the time may reveal rows that the view has yet to see. */
+  get needsScan(): boolean {
+    return !this.isUniform && !this.#isScanned && (this.#looksUp || this.#readsTime);
+  }
+
+  /** True if the time may change the verdict on rows that the timetable lacks. */
+  get hasUntrackedTimes(): boolean {
+    return this.#untrackedRules().some(({ rule }) => rule.condition?.variables.has('now'));
+  }
+
   /** The keyspaces in which the view may depend on lookups that it has not recorded. */
   get untrackedKeyspaces(): readonly string[] {
-    if (this.#visible.isComplete) return [];
-    const undecided = this.#candidates.filter(({ isDecided }) => !isDecided);
-    const keyspaces = undecided.flatMap(({ rule }) => rule.condition?.lookups ?? []);
+    const keyspaces = this.#untrackedRules().flatMap(({ rule }) => rule.condition?.lookups ?? []);
     return keyspaces.filter((keyspace) => !this.feeds.narrowed.includes(keyspace));
   }
 
-  /** Learns which keys are visible, and which lookups that depends on. Call it once the feed is live. */
-  async seed(): Promise<void> {
-    const needsRows = ({ isDecided, rule: { condition } }: Candidate): boolean =>
-      !isDecided && (condition?.variables.has('value') === true || !!condition?.lookups.length);
-    if (this.#looksUp && !this.#readsTime) await this.#narrowFeeds();
-    if (this.isDecided) return;
+  /** Returns true, once, if the time had already changed the verdict on a row when the view first saw it. */
+  takePastChange(): boolean {
+    const hasChange = this.#hasPastChange;
+    this.#hasPastChange = false;
+    return hasChange;
+  }
+
+  /**
+   * Evaluates the rules on the rows, and passes the visible ones to `onVisible` until it returns true. If a limit ends
+   * the scan, it returns the key up to which the scan is complete.
+   */
+  async scan(scan: SeedScan, onVisible: OnVisible): Promise<string | undefined> {
     try {
-      const candidates = this.#candidates.filter(needsRows);
-      if (candidates.length > 0 && (await this.#scanOwnRows())) return;
-      const isIndex = this.#watched.kind === 'index';
-      // See `IndexScanLimit` for why an index whose bounds the user chooses has no fixed limit.
-      const scale = isIndex ? randomScale(this.request.deps.coordinator.random) : 1;
-      await this.#scan(this.#watched.readRows(this.request, candidates), isIndex, scale);
+      const lastKey = await this.#scan(scan, onVisible);
+      this.#isScanned = lastKey !== null;
+      this.#isPartial = typeof lastKey === 'string';
+      return lastKey ?? undefined;
     } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      // A subscription at ONE keeps working without a quorum.
-      this.#visible.forget();
-      if (this.#hasTooManyLookups(2)) await this.#dropLookups();
+      this.#isPartial = true;
+      throw error;
+    } finally {
+      if (this.#hasTooManyLookups(this.#isPartial ? scan.scale : 2)) await this.#dropLookups();
     }
   }
 
-  shows(entry: Entry): boolean | Promise<boolean> {
-    return this.#settle(() => this.request.allows('READ', entry));
+  /** Returns null if `onVisible` ends the scan. */
+  async #scan({ rows, order, scale }: SeedScan, onVisible: OnVisible) {
+    const { request } = this;
+    // The ranges of several indexes can overlap.
+    const scanned = new Set<string>();
+    let lastKey = '';
+    for await (const { entries, isLast } of rows) {
+      if (entries.length > 0 && (await this.#followMatches('DENY'))) break;
+      const { nowMs } = request;
+      const verdicts = await this.#settle(() => entries.map((row) => request.allows('READ', row)));
+      if (this.#hasTooManyLookups(scale)) return '';
+      for (const [at, entry] of entries.entries()) {
+        if (await this.#schedule(entry, nowMs)) this.#hasPastChange = true;
+        if (verdicts[at] && (await onVisible(entry))) return null;
+        scanned.add((lastKey = detached(entry.key)));
+      }
+      if (scanned.size < scale * maxSeedRows) continue;
+      if (order !== 'key') return '';
+      if (!isLast) return lastKey;
+    }
+    return undefined;
   }
 
-  async classify(entry: Entry): Promise<Visibility> {
-    const { key } = entry;
-    const isVisible = await this.shows(entry);
-    if (this.isDecided) return isVisible ? 'VISIBLE' : 'HIDDEN';
-    const byKey = await this.#decideByKey(key);
-    if (this.#readsTime) await this.#revealIfDue(key);
-    const wasVisible = byKey === 'UNDECIDED' && this.#visible.wasVisible(key);
-    this.#visible.record(key, isVisible && entry.live.length > 0);
-    if (!isVisible && byKey === 'UNDECIDED') this.#schedule(entry);
-    if (isVisible) return 'VISIBLE';
-    if (wasVisible === undefined) return 'UNKNOWN';
-    return wasVisible ? 'LEFT' : 'HIDDEN';
+  /** Returns whether the user may read a key's new state, and notes when the time will change that. */
+  follow(entry: Entry): boolean | Promise<boolean> {
+    if (!this.timetable) return this.#shows(entry);
+    const { nowMs } = this.request;
+    return (async () => {
+      const isShown = await this.#shows(entry);
+      if ((await this.#schedule(entry, nowMs)) && !isShown) this.#hasPastChange = true;
+      return isShown;
+    })();
   }
 
-  /** Classifies a key that the feed says has left an index selection. The feed may say so of any key. */
-  async classifyDeparture(key: string): Promise<Visibility> {
-    if (this.isDecided) return 'LEFT';
-    if (this.#readsTime) await this.#revealIfDue(key);
-    const wasVisible = this.#visible.wasVisible(key);
-    if (wasVisible === false) return 'HIDDEN';
-    this.#visible.record(key, false);
-    if (wasVisible === true) return 'LEFT';
-    return ({ ALLOW: 'LEFT', DENY: 'HIDDEN', UNDECIDED: 'UNKNOWN' } as const)[
-      await this.#decideByKey(key)
-    ];
+  /** Returns whether a read of the user may have returned a state that has since been replaced. */
+  async hasShown(entry: Entry): Promise<boolean> {
+    if (await this.#shows(entry)) return true;
+    if ((await this.#forecast(entry, this.request.nowMs))?.hasChanged) this.#hasPastChange = true;
+    return false;
   }
 
-  /** Classifies a matching state that the feed has skipped. The user's own `find` may have returned it. */
-  async classifySkipped(entry: Entry): Promise<Visibility> {
-    const wasVisible = this.#visible.wasVisible(entry.key);
-    if (this.isDecided || wasVisible === true || entry.live.length === 0) return 'HIDDEN';
-    if (!(await this.shows(entry))) return 'HIDDEN';
-    return wasVisible === undefined ? 'UNKNOWN' : 'LEFT';
+  /** The view's model is as recent as its rules, and the one in the feed's entry may be older. */
+  visiblePart(entry: Entry): Entry {
+    return withVisibleMembers(this.request.visiblePart(entry), this.request.keyspace.model);
   }
 
-  /** Returns true only if it is certain. Both views must be seeded, and have the same ID. */
-  showsSameKeysAs(other: View): boolean {
-    if (other.#isInterrupted) return false;
-    if (this.isDecided) return true;
-    return this.request.rules === other.request.rules && this.#visible.equals(other.#visible);
+  decideByKey(key: string): RuleVerdict | Promise<RuleVerdict> {
+    return this.#settle(() => this.request.decide({ operation: 'READ', key }));
   }
 
-  /** Call this when an untracked lookup may have changed. */
-  forgetKeys(): void {
-    this.#visible.forget();
+  /** Returns true if the user has had the same access throughout, provided that both views show the same keys. */
+  continues(old: View): boolean {
+    if (old.#isInterrupted || this.id !== old.id || this.isUniform !== old.isUniform) return false;
+    return this.isUniform || this.request.rules === old.request.rules;
   }
 
   /** Marks the view as outdated if the rules, the time or the given reads of its lookups have changed it. */
@@ -230,21 +269,21 @@ export class View {
     const isSame =
       ruleSetOf(keyspace) === request.rules &&
       shapeTextOf(keyspace) === shapeTextOf(request.keyspace) &&
-      (reads.size === 0 || request.lookups.confirm(reads)) &&
-      (!this.#readsTime || this.#hasSamePlan());
-    if (!isSame) this.#isOutdated = true;
+      (reads.size === 0 || request.lookups.confirm(reads, this.#hasSameEffect));
+    if (!isSame || (this.timetable?.hasEnded && !this.timetable.isDue)) this.#isOutdated = true;
+    if (this.#readsTime && !this.#hasSamePlan()) this.#isInterrupted = true;
     if (reads.size > 0) this.#charge();
   }
 
   /** Interrupts the view if a lookup has had a state that matters to this user, or one that is not known. */
   compareStates(statesOf: (known: Lookup) => readonly LookupResult[] | undefined): void {
-    const { request } = this;
     const hasKeptEffect = (known: Lookup): boolean | undefined =>
-      statesOf(known)?.every((state) =>
-        hasSameEffect(request.rules, request, known.keyspace, [known.result, state]),
-      );
-    this.#isInterrupted ||= !request.lookups.values().every(hasKeptEffect);
+      statesOf(known)?.every((state) => this.#hasSameEffect(known, state));
+    this.#isInterrupted ||= !this.request.lookups.values().every(hasKeptEffect);
   }
+
+  readonly #hasSameEffect = ({ keyspace, result }: Lookup, state: LookupResult): boolean =>
+    hasSameEffect(this.request.rules, this.request, keyspace, [result, state]);
 
   #statesSince(known: Lookup, reads: ReadonlyMap<string, Lookup>): LookupResult[] | undefined {
     const latest = reads.get(lookupId(known));
@@ -256,13 +295,13 @@ export class View {
    * Like `compare`, and first reads the lookups that are too old to decide a change on. Those that would show it to the
    * user must be more recent than the change.
    */
-  async verify(keyspace: Keyspace, change: Change): Promise<void> {
+  async verify(keyspace: Keyspace, change: Change, isHeld: boolean): Promise<void> {
     const { deps, caller, lookups } = this.request;
     // Its lookups would otherwise grow, and be reread, without bound.
     if (this.#hasTooManyLookups(2)) this.#isOutdated = true;
     const nowMs = deps.coordinator.clock.monotonicMs();
     const { seenMs = nowMs } = change;
-    const revealing = this.#looksUp ? await this.#lookupsRevealing(change) : [];
+    const revealing = this.#looksUp ? await this.#lookupsRevealing(change, isHeld) : [];
     const due = revealing.filter(({ readMs }) => readMs <= seenMs);
     const reads =
       due.length === 0 ? [] : await deps.lookupReader.readSince(caller.tenant, due, seenMs);
@@ -272,7 +311,7 @@ export class View {
     this.compare(keyspace, byId(await deps.lookupReader.getOrRead(caller.tenant, old)));
   }
 
-  async #lookupsRevealing({ key, entry }: Change): Promise<readonly Lookup[]> {
+  async #lookupsRevealing({ key, entry }: Change, isHeld: boolean): Promise<readonly Lookup[]> {
     const { request } = this;
     const isAllowed = (): boolean =>
       entry
@@ -280,84 +319,63 @@ export class View {
         : request.decide({ operation: 'READ', key }) === 'ALLOW';
     const allowing = await this.#settle(() => request.lookups.allowing(isAllowed));
     // The user also hears when a visible key leaves, and the view does not know which lookups had made it visible.
-    return [...(allowing ?? (this.#visible.wasVisible(key) ? request.lookups.values() : []))];
+    const mayLeave = isHeld || (!entry && this.isUniform);
+    return [...(allowing ?? (mayLeave ? request.lookups.values() : []))];
   }
 
-  #schedule(hidden: Entry): void {
-    if (this.#readsTime && !this.#scheduled.add(hidden)) this.#visible.forget();
+  #shows(entry: Entry): boolean | Promise<boolean> {
+    return this.#settle(() => this.request.allows('READ', entry));
   }
 
-  /** Records a key as visible if time has revealed the state that a change is about to replace. */
-  async #revealIfDue(key: string): Promise<void> {
-    const values = this.#scheduled.take(key);
-    if (!values) return;
-    const verdict = await this.#settle(() =>
-      this.request.decide({ operation: 'READ', key, values }),
-    );
-    if (verdict === 'ALLOW') this.#visible.record(key, true);
+  /** Returns true if the time had changed the verdict before `sinceMs`. */
+  async #schedule(entry: Entry, sinceMs: number): Promise<boolean> {
+    const forecast = await this.#forecast(entry, sinceMs);
+    this.timetable?.set(entry.key, forecast);
+    return forecast?.hasChanged === true;
+  }
+
+  async #forecast(entry: Entry, sinceMs: number) {
+    const { timetable, request } = this;
+    if (!timetable || entry.live.length === 0) return undefined;
+    const { clock } = request.deps.coordinator;
+    return inSlice(clock, () => this.#settle(() => timetable.forecast(entry, sinceMs)));
+  }
+
+  #untrackedRules(): readonly Candidate[] {
+    return this.#isPartial ? this.candidates.filter(({ isDecided }) => !isDecided) : [];
   }
 
   #hasSamePlan(): boolean {
-    return idOf(planView(this.request, this.#watched)) === this.id;
+    const { request, watched } = this;
+    const { verdict, isFollowed } = this.#matches;
+    if (isFollowed && watched.decideMatches?.(request) !== verdict) return false;
+    return idOf(planView(request, watched)) === this.id;
   }
 
-  #decideByKey(key: string): RuleVerdict | Promise<RuleVerdict> {
-    return this.#settle(() => this.request.decide({ operation: 'READ', key }));
-  }
-
-  /** If a read fails, the view follows whole keyspaces. */
-  async #narrowFeeds(): Promise<void> {
-    const decidesAll = async () => this.isDecided || this.#allowsMatches();
-    try {
-      this.feeds = await LookupFeeds.narrowest(this.request, decidesAll);
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
+  /** Tries to decide all matches of a query together, and then to follow only the keys that this looks up. */
+  async #simplify(): Promise<void> {
+    const { request, watched } = this;
+    if (!this.isDecided && watched.kind === 'index') {
+      // Its lookups are kept only once they matter. A stranger could otherwise get a gap when such a key is created.
+      const trial = request.fork();
+      this.#matches.verdict = await trial.settle(
+        () => watched.decideMatches?.(trial) ?? 'UNDECIDED',
+        (verdict) => verdict === 'DENY',
+      );
+      await this.#followMatches('ALLOW');
     }
+    if (this.isUniform && this.#looksUp && !this.#readsTime)
+      this.feeds = await LookupFeeds.narrowest(request);
   }
 
-  /** Keeps the lookups only if the result is true. A stranger would otherwise get a gap when such a key is created. */
-  async #allowsMatches(): Promise<boolean> {
-    const allows = (request: UserRequest) => this.#watched.allowsMatches?.(request) === true;
-    const trial = this.request.fork();
-    const isLikely = await trial.settle(
-      () => allows(trial),
-      (isAllowed) => !isAllowed,
-    );
-    return isLikely && this.#settle(() => allows(this.request));
-  }
-
-  /** Returns false if the rules choose no index, or if it cannot be read. */
-  async #scanOwnRows(): Promise<boolean> {
-    const rows = this.#watched.readOwnRows?.(this.request);
-    if (!rows) return false;
-    try {
-      await this.#scan(rows, true, 1);
-      return true;
-    } catch (error) {
-      const code = error instanceof StoreError && error.code;
-      if (code === 'INDEX_BUILDING' || code === 'BAD_USER_INPUT') return false;
-      throw error;
-    }
-  }
-
-  /** `scale` is the part of the limits to use. */
-  async #scan(rows: Rows, isIndex: boolean, scale: number): Promise<void> {
-    const { request } = this;
-    const scanned = new Set<string>();
-    let lastKey = '';
-    for await (const { entries, isLast } of rows) {
-      const verdicts = await this.#settle(() => entries.map((row) => request.allows('READ', row)));
-      for (const [index, entry] of entries.entries())
-        if (verdicts[index]) this.#visible.record(entry.key, true);
-        else this.#schedule(entry);
-      // The ranges of several indexes can overlap.
-      for (const { key } of entries) scanned.add(detached(key));
-      lastKey = entries.at(-1)?.key ?? lastKey;
-      if (this.#hasTooManyLookups(scale)) return this.#dropLookups();
-      if (scanned.size < scale * maxSeedRows) continue;
-      if (isIndex || !isLast) this.#visible.truncateAfter(isIndex ? '' : lastKey);
-      return;
-    }
+  /** Returns true if all matches have this verdict. The view is then outdated as soon as that changes. */
+  async #followMatches(verdict: RuleVerdict): Promise<boolean> {
+    if (this.#matches.verdict !== verdict) return false;
+    const current = await this.#settle(() => this.watched.decideMatches?.(this.request));
+    this.#planBytes = this.request.lookups.bytes;
+    const isFollowed = current === verdict;
+    this.#matches = { verdict: isFollowed ? verdict : 'UNDECIDED', isFollowed };
+    return isFollowed;
   }
 
   #hasTooManyLookups(scale: number): boolean {
@@ -370,7 +388,7 @@ export class View {
     this.request.lookups.clear();
     this.feeds = new LookupFeeds(this.request);
     this.#charge();
-    this.#visible.forget();
+    this.#isPartial = true;
     if (!(await this.#settle(() => this.#hasSamePlan()))) this.#isOutdated = true;
   }
 

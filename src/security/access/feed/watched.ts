@@ -1,16 +1,26 @@
 import type { ChangesArguments } from '../../../data/feed/change-event.ts';
-import { parseConditions, parseSelector } from '../../../data/feed/selector.ts';
+import { parseRanges, parseSelector } from '../../../data/feed/selector.ts';
 import { keyAfter, type KeyBounds } from '../../../replication/placement/key-bounds.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
-import type { Entry, RequestArguments } from '../../../data/service/store.ts';
+import type { LiveFilter, Rows } from '../../../data/feed/filter-contract.ts';
+import type { RuleVerdict } from '../../../data/rules/decide.ts';
+import type { ConsistencyOptions, RequestArguments } from '../../../data/service/store.ts';
 import { QueryFields } from '../query-fields.ts';
 import { ownIndexRanges } from '../readable-records.ts';
-import { rangesOf, type Candidate } from '../scan-plan.ts';
+import { intersectBounds, rangesOf, type Candidate } from '../scan-plan.ts';
 import { scanIndex, scanRanges } from '../scan-ranges.ts';
+import { randomScale } from '../store/index-scan-limit.ts';
+import { minFilteredBatchSize } from '../store/visible-page.ts';
 import { hasSiblings } from '../store/read-index.ts';
 import type { UserRequest } from '../user-request.ts';
 
-export type Rows = AsyncIterable<{ readonly entries: readonly Entry[]; readonly isLast: boolean }>;
+interface ReadOptions {
+  /** The rows that these cannot allow may be left out. */
+  readonly candidates: readonly Candidate[];
+  readonly level: ConsistencyOptions;
+  readonly reverse?: boolean;
+  readonly firstBatchSize?: number;
+}
 
 /** The selection of a subscription: a range of keys, a list of keys, or part of an index. */
 export interface Watched {
@@ -19,15 +29,22 @@ export interface Watched {
   readonly keys: readonly string[];
   /** Disjoint ranges that contain every selected key. */
   readonly bounds: readonly KeyBounds[];
-  /** Reads at least the selected rows that the candidates may allow. They are in key order, except in an index. */
-  readRows(request: UserRequest, candidates: readonly Candidate[]): Rows;
-  /** Like `readRows`, but in no order, through the indexes that the rules choose. Undefined if they choose none. */
-  readOwnRows?(request: UserRequest): Rows | undefined;
-  /** Returns true if the fields that a query fixes make all its matches visible. Call it inside `settle`. */
-  allowsMatches?(request: UserRequest): boolean;
+  readonly isWholeKeyspace?: boolean;
+  /** Reads the selected rows below the rules. They are in key order, except in an index. */
+  readRows(request: UserRequest, options: ReadOptions): Rows;
+  /** Returns the verdict on all matches of a query, from the fields that it fixes. Call it inside `settle`. */
+  decideMatches?(request: UserRequest): RuleVerdict;
 }
 
-const firstBatchSize = 250;
+/** One way to read the rows of a view. */
+export interface SeedScan {
+  readonly rows: Rows;
+  readonly order: 'key' | 'window' | 'none';
+  /** The part of the limits on a seed to use. */
+  readonly scale: number;
+}
+
+const defaultBatchSize = 250;
 /** Bounds the values that are held in memory. */
 const keysPerRead = 64;
 
@@ -36,75 +53,103 @@ export function parseWatched(keyspace: Keyspace, args: ChangesArguments): Watche
   const { key, keys, from, to } = parseSelector(keyspace, args);
   const { index } = args;
   if (typeof index === 'string') {
-    const query = { ...parseConditions(args), keyspace: keyspace.name, index };
+    const queries = parseRanges(args).map((one) => ({ ...one, keyspace: keyspace.name, index }));
     return {
       kind: 'index',
       keys: [],
       bounds: [{}],
-      allowsMatches: (request) =>
-        !hasSiblings(request) && new QueryFields(request, query).decide() === 'ALLOW',
-      readRows: (request) => readIndex(request, query),
+      decideMatches: (request) => decideMatches(request, queries),
+      readRows: (request, options) => readIndex(request, queries, options),
     };
   }
   if (typeof key === 'string' || !keys) {
     const named = key === undefined ? [] : [key];
-    const isWhole = !from && to === undefined;
     return {
       kind: 'range',
       keys: named,
       bounds: [{ from, to }],
-      readRows: readRanges,
-      ...(isWhole && { readOwnRows }),
+      isWholeKeyspace: !from && to === undefined,
+      readRows: (request, options) => readRanges(request, { from, to }, options),
     };
   }
   const bounds = keys.map((one) => ({ from: one, to: keyAfter(one) }));
   return { kind: 'keys', keys, bounds, readRows: readKeys };
 }
 
-function readIndex(request: UserRequest, query: RequestArguments<'find'>): Rows {
-  return scanIndex(query, {
-    firstBatchSize,
-    find: (page) =>
-      request.deps.unlimitedStore.find(request.caller, page, ruleReadOptions(request)),
-  });
+/** Yields the scans that can seed a view, cheapest first. A later one serves if the store refuses an index. */
+export function* seedScans(
+  view: { request: UserRequest; watched: Watched; candidates: readonly Candidate[] },
+  filter: LiveFilter | undefined,
+  named: ConsistencyOptions | undefined,
+): Generator<SeedScan> {
+  const { request, watched } = view;
+  const { deps, keyspace } = request;
+  const { metrics, random } = deps.coordinator;
+  const candidates = filter ? view.candidates : view.candidates.filter(needsRows);
+  const options = { candidates, level: named ?? { level: deps.lookupReader.levelFor(keyspace) } };
+  const own = watched.isWholeKeyspace && candidates.length > 0 && ownIndexRanges(request);
+  if (own) {
+    metrics.rulePlans.inc({ kind: 'subscription' });
+    yield { rows: readIndex(request, own, options), order: 'none', scale: 1 };
+  }
+  // See `IndexScanLimit` for why an index whose bounds the user chooses has no fixed limit.
+  if (filter?.window?.scan && filter.related.length === 0) {
+    const { part, reverse } = filter.window.scan;
+    const firstBatchSize = Math.max(filter.window.size + 1, minFilteredBatchSize);
+    const ordered = parseWatched(keyspace, { ...part, keyspace: keyspace.name });
+    const rows = ordered.readRows(request, { ...options, reverse, firstBatchSize });
+    yield { rows, order: 'window', scale: randomScale(random) };
+  }
+  const rows = watched.readRows(request, options);
+  if (watched.kind === 'index') yield { rows, order: 'none', scale: randomScale(random) };
+  else yield { rows, order: 'key', scale: 1 };
 }
 
-function readOwnRows(request: UserRequest): Rows | undefined {
-  const queries = ownIndexRanges(request);
-  if (!queries) return undefined;
-  request.deps.coordinator.metrics.rulePlans.inc({ kind: 'subscription' });
-  return (async function* () {
-    for (const query of queries) yield* readIndex(request, query);
-  })();
+function needsRows({ isDecided, rule: { condition } }: Candidate): boolean {
+  if (isDecided || !condition) return false;
+  const { variables, lookups } = condition;
+  return variables.has('value') || variables.has('now') || lookups.length > 0;
 }
 
-function readRanges(request: UserRequest, candidates: readonly Candidate[]): Rows {
+type Queries = readonly RequestArguments<'find'>[];
+
+/** A departure has no value that the rules could check. */
+function decideMatches(request: UserRequest, queries: Queries): RuleVerdict {
+  const verdicts = queries.map((query) => new QueryFields(request, query).decideUnchecked());
+  if (verdicts.every((one) => one === 'DENY')) return 'DENY';
+  return verdicts.every((one) => one === 'ALLOW') && !hasSiblings(request) ? 'ALLOW' : 'UNDECIDED';
+}
+
+async function* readIndex(request: UserRequest, queries: Queries, options: ReadOptions): Rows {
+  const { level, reverse, firstBatchSize = defaultBatchSize } = options;
+  for (const query of queries)
+    yield* scanIndex(reverse ? { ...query, last: firstBatchSize } : query, {
+      firstBatchSize,
+      find: (page) => request.deps.unlimitedStore.find(request.caller, page, level),
+    });
+}
+
+function readRanges(request: UserRequest, bounds: KeyBounds, options: ReadOptions): Rows {
   const { deps, caller, keyspace } = request;
+  const { candidates, level, reverse = false, firstBatchSize = defaultBatchSize } = options;
+  const ranges = rangesOf(candidates).flatMap((one) => intersectBounds(one, bounds) ?? []);
   return scanRanges({
-    ...{ ranges: rangesOf(candidates), reverse: false, firstBatchSize },
+    ...{ ranges, reverse, firstBatchSize },
     readPage: (page) =>
-      deps.unlimitedStore.range(
-        caller,
-        { ...page, keyspace: keyspace.name },
-        ruleReadOptions(request),
-      ),
+      deps.unlimitedStore.range(caller, { ...page, keyspace: keyspace.name }, level),
   });
 }
 
 /** Each candidate of a list covers exactly one key. */
-async function* readKeys(request: UserRequest, candidates: readonly Candidate[]): Rows {
+async function* readKeys(request: UserRequest, { candidates, level }: ReadOptions): Rows {
   const { deps, caller, keyspace } = request;
   const remaining = [...new Set(candidates.flatMap(({ bounds }) => bounds.from ?? []))];
   while (remaining.length > 0) {
     const batch = { keyspace: keyspace.name, keys: remaining.splice(0, keysPerRead) };
-    const { entries } = await deps.unlimitedStore.getMany(caller, batch, ruleReadOptions(request));
+    const { entries } = await deps.unlimitedStore.getMany(caller, batch, level);
     yield {
       entries: entries.filter(({ live }) => live.length > 0),
       isLast: remaining.length === 0,
     };
   }
-}
-
-function ruleReadOptions({ deps, keyspace }: UserRequest) {
-  return { level: deps.lookupReader.levelFor(keyspace) };
 }

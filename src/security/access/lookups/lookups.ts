@@ -90,6 +90,11 @@ export class Lookups {
     return found.result;
   }
 
+  /** Returns a result only if a decision has already used it. */
+  peek(keyspace: string, key: string): LookupResult | undefined {
+    return this.#results.get(lookupId({ keyspace, key }))?.result;
+  }
+
   /** Treats the results so far as cached. Only those that are used again are read again. Call it between loads. */
   expire(): void {
     if (this.#results.size === 0) return;
@@ -136,13 +141,16 @@ export class Lookups {
     }
   }
 
-  /** Records later reads of the keys. Returns false, and keeps the earlier result, if one has changed. */
-  confirm(reads: ReadonlyMap<string, Lookup>): boolean {
+  /** Records later reads of the keys. Returns false, and keeps the earlier result, if one has changed its effect. */
+  confirm(
+    reads: ReadonlyMap<string, Lookup>,
+    hasSameEffect: (known: Lookup, latest: LookupResult) => boolean,
+  ): boolean {
     for (const [id, known] of this.#results) {
       const latest = reads.get(id);
       if (!latest || latest.readMs < known.readMs) continue;
-      if (!isSameResult(known, latest)) return false;
-      this.#results.set(id, latest);
+      if (!isSameResult(known, latest) && !hasSameEffect(known, latest.result)) return false;
+      this.#keep(id, latest);
     }
     return true;
   }

@@ -195,8 +195,8 @@ test('a record that time has revealed to a USER leaves', () => {
   const body = async ({ services, subscriber, step, settle }) => {
     const showAt = new Date(services.clock.nowMs() + 4_000).toISOString();
     expect(await step('Task', 'new', task({ title: 'hidden', showAt }))).toBe('');
-    await settle();
-    expect([...(await subscriber.query()).keys()]).toContain('new');
+    expect([await settle(), await settle()]).toContain('gap');
+    expect([...subscriber.list.keys()]).toContain('new');
     expect(await step('Task', 'new', done({ title: 'hidden', showAt }))).toBe('-new');
   };
   return withSubscriber({ where: isOpen, as: ada }, body, { schema });
@@ -206,6 +206,7 @@ describe('after random writes and reconnects', () => {
   const filters = [
     isOpen,
     isOpenOnBoard,
+    '{ boardId: { in: ["b0", "b1"] } }',
     '{ id: { in: ["t0", "t1", "t2"] }, not: { title: { eq: "A" } } }',
     isOnLaunch,
     `{ or: [{ status: { eq: DONE } }, ${hasBug}] }`,

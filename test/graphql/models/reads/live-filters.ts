@@ -54,7 +54,7 @@ class Subscriber {
   take = () => this.lines.splice(0);
 
   async query() {
-    const document = `{ tasks(where: ${this.where}, first: 1000, consistency: QUORUM) { nodes { id title status } } }`;
+    const document = `{ tasks(where: ${this.where}, ${this.page ?? 'first: 1000'}, consistency: QUORUM) { nodes { id title status } } }`;
     const { data, errors } = await this.models.there.run(document, { as: this.as });
     if (errors) throw new Error(JSON.stringify(errors));
     return new Map(data.tasks.nodes.map((node) => [node.id, node]));
@@ -74,6 +74,7 @@ class Subscriber {
     }`);
     const request = { principal: this.as, transport: 'http', preferences: {} };
     const contextValue = createRequestContext(services, request);
+    contextValue.liveWindow = this.window;
     this.events = await subscribe({ schema, document, contextValue });
     contextValue.responseReservation.release();
     if (this.events.errors) throw this.events.errors[0].originalError;
@@ -98,6 +99,7 @@ class Subscriber {
         this.lines.push(`+${record.id}`);
       } else if (__typename === 'TaskLeft') {
         if (!this.ignores?.includes('TaskLeft')) this.list.delete(id);
+        if (this.page) this.list = await this.query();
         this.lines.push(`-${id}`);
       } else if (__typename === 'FeedGap') {
         this.lines.push('gap');

@@ -1,24 +1,27 @@
 import { hash } from 'node:crypto';
 import { badInput, StoreError } from '../../../../base/errors.ts';
-import type { ChangesArguments } from '../../../../data/feed/change-event.ts';
-import type { LiveFilter, MatchPage, Source } from '../../../../data/feed/filtered/contract.ts';
-import { maxListedKeys } from '../../../../data/feed/selector.ts';
-import type { Conditions } from '../../../../replication/indexing/selection.ts';
+import type {
+  Events,
+  FilteredArguments,
+  FilterWindow,
+  LiveFilter,
+  Rows,
+} from '../../../../data/feed/filter-contract.ts';
 import type { Model } from '../../../../data/models/model.ts';
-import { conjunctsOf, type Column } from '../../../../data/queries/conditions.ts';
+import type { Column } from '../../../../data/queries/conditions.ts';
 import { idsIn, joinOf, relationsIn, withIds } from '../../../../data/queries/joins.ts';
 import { matches, matchingSteps, type Row } from '../../../../data/queries/matches.ts';
-import { indexConditionsOf, partitionsOf } from '../../../../data/queries/plan.ts';
-import type { Filter, RelatedFilter } from '../../../../data/queries/query.ts';
-import { compileRules } from '../../../../data/rules/compile.ts';
-import { memoize } from '../../../../base/runtime/memoize.ts';
+import type { Filter, Order, RelatedFilter } from '../../../../data/queries/query.ts';
+import { SortOrder } from '../../../../data/queries/sort-order.ts';
 import { finishInSlices, inSlice } from '../../../../base/runtime/time-slices.ts';
+import type { PageArguments } from '../../../../data/service/indexes/index-api.ts';
 import type { LevelName } from '../../../../data/metadata/levels.ts';
-import type { RangeResult } from '../../../../data/service/store.ts';
+import type { ConsistencyOptions, Entry, RangeResult } from '../../../../data/service/store.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { allOf } from '../queries/arguments.ts';
 import { toRow } from '../../../query-runner/rows.ts';
 import { queryRunnerFor } from '../queries/operation-runner.ts';
+import { orderedScanOf, sourcesOf } from './live-sources.ts';
 
 export interface LiveScope {
   readonly context: RequestContext;
@@ -32,9 +35,9 @@ const maxRelations = 8;
 const seedPageSize = 1_000;
 
 /** Returns what the feed needs to follow a filter as the subscriber. Throws BAD_USER_INPUT. */
-export function toLiveFilter(model: Model, filter: Filter, scope: LiveScope): LiveFilter {
-  const value = countRelations(filter);
-  if (value <= maxRelations) return createLiveFilter({ model, filter }, scope);
+export function toLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
+  const value = countRelations(selection.filter);
+  if (value <= maxRelations) return createLiveFilter(selection, scope);
   throw badInput(
     `Argument "where" has too many conditions on relations for a subscription: ${value} (limit ${maxRelations}). Combine those on one relation with "or".`,
     'where',
@@ -42,19 +45,42 @@ export function toLiveFilter(model: Model, filter: Filter, scope: LiveScope): Li
   );
 }
 
+/** A gap for a related record makes the subscriber read from a quorum, which must then have every earlier event. */
+export async function subscribeToFilter(
+  args: FilteredArguments,
+  scope: Omit<LiveScope, 'models'>,
+): Promise<Events> {
+  const { changes, principal, account } = scope.context;
+  const { allowedLevels } = account.quota;
+  const subscribe = (consistency: LevelName | undefined) =>
+    changes.subscribe(principal, { ...args, allowedLevels, consistency });
+  const filter = await args.filter?.();
+  return filter?.linkOf || filter?.related.length
+    ? atQuorum(scope, subscribe)
+    : subscribe(scope.level);
+}
+
+interface Window {
+  readonly order: readonly Order[];
+  readonly size: number;
+  readonly isBackward?: boolean | undefined;
+}
+
 interface Selection {
   readonly model: Model;
   readonly filter: Filter;
   /** Set for the records of a relation: the field that their parents find them by. */
   readonly link?: Column;
+  readonly window?: Window | undefined;
 }
 
 function createLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
-  const { model, filter, link } = selection;
+  const { model, filter, link, window } = selection;
   const joins = relationsIn(filter).map((one) => ({ ...joinOf(scope.models, model, one), ...one }));
-  const related = joins.map((join) =>
-    createLiveFilter({ model: join.target, filter: join.filter, link: join.theirs }, scope),
-  );
+  const related = joins.map(({ target, filter: own, theirs }) => ({
+    keyspace: target.name,
+    ...createLiveFilter({ model: target, filter: own, link: theirs }, scope),
+  }));
   const meaning = [
     model.shape,
     filter,
@@ -64,10 +90,11 @@ function createLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
   ];
   return {
     id: digest(meaning),
-    // A gap for a related record makes the subscriber read from a quorum, which must then have every earlier event.
-    sources: sourcesOf(selection, scope, link !== undefined || related.length > 0),
-    related,
-    revealsOverTime: scope.context.principal.role === 'USER' && readsTime(model),
+    sources: sourcesOf(model, filter),
+    window: window && toFilterWindow(selection, window),
+    related: related.map(
+      (one) => () => subscribeInSlot({ keyspace: one.keyspace, filter: () => one }, scope),
+    ),
     // One write reaches every subscriber in the same turn of the event loop.
     async matches(entry) {
       const { clock } = scope.context;
@@ -75,20 +102,39 @@ function createLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
       const isMatch = await finishInSlices(clock, matchingSteps(filter, row));
       return isMatch ?? matchesWithRelations(selection, row, scope);
     },
-    linkOf: (entry) =>
-      link && link.name !== 'id' ? digest(idsIn(toRow(model.shape, entry), link)) : '',
-    readMatches: () => readMatches(selection, scope),
+    linkOf:
+      link &&
+      ((entry) => (link.name === 'id' ? '' : digest(idsIn(toRow(model.shape, entry), link)))),
+    readMatches: (limit, options) =>
+      readMatches(createReader(selection, scope, options), limit, window?.isBackward),
+  };
+}
+
+/** Throws LIMIT_EXCEEDED if the quota allows no further subscription. */
+async function subscribeInSlot(args: FilteredArguments, scope: LiveScope) {
+  const release = await scope.context.admission.open(scope.context.principal, 'subscriptions');
+  try {
+    return { events: await subscribeToFilter(args, scope), release };
+  } catch (error) {
+    release();
+    throw error;
+  }
+}
+
+function toFilterWindow({ model, filter }: Selection, window: Window): FilterWindow {
+  const order = new SortOrder(window.order, window.isBackward);
+  const keyOf = (entry: Entry) => order.keyOf(toRow(model.shape, entry));
+  return {
+    size: window.size,
+    scan: orderedScanOf(model, { filter, order: window.order }, order.isBackward),
+    upTo(last) {
+      const end = keyOf(last);
+      return (entry) => order.compare(keyOf(entry), end) <= 0;
+    },
   };
 }
 
 const digest = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url');
-
-const readsTime = memoize(({ rules }: Model): boolean =>
-  compileRules(
-    rules.filter(({ allow }) => allow.includes('READ')),
-    { isLww: false },
-  ).some(({ condition }) => condition?.variables.has('now')),
-);
 
 function countRelations(filter: Filter): number {
   return relationsIn(filter).reduce((sum, one) => sum + 1 + countRelations(one.filter), 0);
@@ -122,28 +168,37 @@ async function hasMatch(selection: Selection, scope: LiveScope): Promise<boolean
   }
 }
 
-async function* readMatches(selection: Selection, scope: LiveScope): AsyncGenerator<MatchPage> {
-  const read = createReader(selection, scope);
-  for (let after: string | undefined, isFull = true; isFull;) {
-    const { edges, hasNextPage, endCursor } = await read({ first: seedPageSize, after });
-    yield { entries: edges.map(({ entry }) => entry), isLast: !hasNextPage };
-    after = endCursor ?? edges.at(-1)?.cursor;
+async function* readMatches(read: ReadPage, limit: number, isBackward = false): Rows {
+  for (let cursor: string | undefined, count = 0; count < limit;) {
+    const size = Math.min(seedPageSize, limit - count);
+    const page = await read(
+      isBackward ? { last: size, before: cursor } : { first: size, after: cursor },
+    );
+    const edges = isBackward ? page.edges.toReversed() : page.edges;
+    const isLast = !(isBackward ? page.hasPreviousPage : page.hasNextPage);
+    yield { entries: edges.map(({ entry }) => entry), isLast };
     // Large values also shorten a page, but only the scan limit leaves it empty.
-    isFull = hasNextPage && edges.length > 0;
+    if (isLast || edges.length === 0) return;
+    cursor = (isBackward ? page.startCursor : page.endCursor) ?? edges.at(-1)?.cursor;
+    count += edges.length;
   }
 }
 
-type ReadPage = (page: { first: number; after?: string | undefined }) => Promise<RangeResult>;
+type ReadPage = (page: PageArguments) => Promise<RangeResult>;
 
 /** The pages of one reader share one scan limit. */
-function createReader({ model, filter }: Selection, scope: LiveScope): ReadPage {
+function createReader(
+  { model, filter, window }: Selection,
+  scope: LiveScope,
+  named?: ConsistencyOptions,
+): ReadPage {
   const runner = queryRunnerFor(scope.context, scope.models);
-  const query = { model: model.name, filter, order: [] };
+  const query = { model: model.name, filter, order: window?.order ?? [] };
   const caller = scope.context.principal;
   return async (page) => {
-    const [result] = await atQuorum(scope, (level) =>
-      runner.pages([query], page, { caller, options: { level }, refusesStale: true }),
-    );
+    const read = (options: ConsistencyOptions) =>
+      runner.pages([query], page, { caller, options, refusesStale: true });
+    const [result] = await (named ? read(named) : atQuorum(scope, (level) => read({ level })));
     if (!result) throw new Error('the query has no page');
     return result;
   };
@@ -151,7 +206,7 @@ function createReader({ model, filter }: Selection, scope: LiveScope): ReadPage 
 
 /** Runs at the named level if that is a quorum, and otherwise at the weakest quorum that is allowed. */
 async function atQuorum<T>(
-  { level, context }: LiveScope,
+  { level, context }: Omit<LiveScope, 'models'>,
   run: (level: LevelName) => Promise<T>,
 ): Promise<T> {
   if (level !== undefined && level !== 'ONE') return run(level);
@@ -165,47 +220,4 @@ async function atQuorum<T>(
     }
   }
   return run('ALL');
-}
-
-type Selector = Omit<ChangesArguments, 'keyspace'>;
-
-function sourcesOf({ model, filter }: Selection, scope: LiveScope, needsQuorum: boolean): Source[] {
-  const { changes, principal, account } = scope.context;
-  return selectorsOf(model, filter).map((selector) => ({
-    id: JSON.stringify(selector),
-    open(options) {
-      const { allowedLevels } = account.quota;
-      const args = { keyspace: model.name, ...selector, ...options, allowedLevels };
-      const subscribe = (consistency: LevelName | undefined) =>
-        changes.subscribe(principal, { ...args, consistency });
-      return needsQuorum ? atQuorum(scope, subscribe) : subscribe(scope.level);
-    },
-  }));
-}
-
-/** Returns the parts of the feed that cover every match, narrowest first. */
-function selectorsOf(model: Model, filter: Filter): readonly Selector[] {
-  const range = indexConditionsOf(model, filter);
-  const partitions = partitionsOf(model, conjunctsOf(filter));
-  const keyPrefix = partitions?.length === 1 ? partitions[0] : undefined;
-  const selectors: Selector[] = range
-    ? [indexSelector(range.index, range.conditions, keyPrefix)]
-    : [];
-  let prefix = keyPrefix ?? '';
-  for (const part of conjunctsOf(filter)) {
-    if (part.kind !== 'in' && part.kind !== 'startsWith') continue;
-    if (part.ignoreCase || part.path.join('.') !== 'id') continue;
-    if (part.kind === 'in') {
-      if (part.values.length <= maxListedKeys) selectors.unshift({ keys: part.values.map(String) });
-    } else if (part.value.length > prefix.length) prefix = part.value;
-  }
-  return [...selectors, ...(prefix === '' ? [] : [{ prefix }]), {}];
-}
-
-export function indexSelector(
-  index: string,
-  { equal, prefix, from, to }: Conditions,
-  keyPrefix: string | undefined,
-): Selector {
-  return { index, equal, prefix, fromValue: from, toValue: to, keyPrefix };
 }

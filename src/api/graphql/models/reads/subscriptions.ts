@@ -1,7 +1,7 @@
+import { StoreError } from '../../../../base/errors.ts';
 import { pastOf } from '../../../../replication/causality/cell.ts';
 import type { ChangeEvent, ChangesArguments } from '../../../../data/feed/change-event.ts';
-import type { LiveFilter } from '../../../../data/feed/filtered/contract.ts';
-import { subscribeFiltered } from '../../../../data/feed/filtered/filtered-subscription.ts';
+import type { LiveFilter } from '../../../../data/feed/filter-contract.ts';
 import { indexArguments } from '../../../../data/models/index-arguments.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../../../../data/models/names.ts';
 import { prefixOfEqual } from '../../../../data/models/partition.ts';
 import { matches } from '../../../../data/queries/matches.ts';
-import { everything, type Filter } from '../../../../data/queries/query.ts';
+import { everything, type Filter, type Query } from '../../../../data/queries/query.ts';
 import { checkLevel } from '../../../../security/quotas/allowed-levels.ts';
 import { revisionOf } from '../../../../data/service/entry.ts';
 import { keyspaceNotFound } from '../../../../data/metadata/keyspaces/keyspace-errors.ts';
@@ -23,7 +23,8 @@ import type { Call, Entry } from '../../../../data/service/store.ts';
 import { mapMetered } from '../../execution/metered-events.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { EntryChangedEvent } from '../../resolvers/views.ts';
-import { allOf, toFilter, type FilterScope } from '../queries/arguments.ts';
+import { allOf, toFilter, toOrder, type FilterScope } from '../queries/arguments.ts';
+import { reportLivePlan } from '../queries/plan-report.ts';
 import { indexQuery } from '../queries/index-query.ts';
 import { toRow } from '../../../query-runner/rows.ts';
 import { toRecord } from '../../../query-runner/record.ts';
@@ -34,7 +35,8 @@ import {
   type Arguments,
   type IndexArgument,
 } from './index-conditions.ts';
-import { indexSelector, toLiveFilter, type LiveScope } from './live-filter.ts';
+import { subscribeToFilter, toLiveFilter, type LiveScope } from './live-filter.ts';
+import { indexPart } from './live-sources.ts';
 import type { FieldResolvers } from './record-fields.ts';
 import { indexApiName } from '../../../../data/models/aliases.ts';
 
@@ -43,10 +45,10 @@ interface SubscriptionField {
   readonly indexed?: readonly IndexArgument[];
   /** The part of the feed that the field's own arguments select. */
   readonly select: (args: Arguments) => Omit<ChangesArguments, 'keyspace'>;
-  /** Set if the field takes a filter: the name of that argument, and the other arguments as a filter. */
+  /** Set if the field takes a filter: the name of that argument, and the other arguments as a query. */
   readonly where?: {
     readonly argument: string;
-    readonly own: (model: Model, args: Arguments) => Filter;
+    readonly own: (model: Model, args: Arguments) => Pick<Query, 'filter' | 'order'>;
   };
 }
 
@@ -60,11 +62,11 @@ export function subscriptionFields(model: Model): RootField[] {
       select(args) {
         const conditions = toConditions(fields, args);
         const at = index.fields.indexOf(model.shape.partitionBy ?? '');
-        return indexSelector(index.name, conditions, prefixOfEqual(at, conditions.equal));
+        return indexPart(index.name, conditions, prefixOfEqual(at, conditions.equal));
       },
       where: {
         argument: nameBeside(fields, 'where'),
-        own: (current, args) => indexQuery(current, index, toConditions(fields, args)).filter,
+        own: (current, args) => indexQuery(current, index, toConditions(fields, args)),
       },
     };
   });
@@ -73,7 +75,10 @@ export function subscriptionFields(model: Model): RootField[] {
     {
       name: listChanged,
       select: (args) => ({ prefix: args['prefix'] as string | null }),
-      where: { argument: 'where', own: (_model, args) => prefixFilter(args) },
+      where: {
+        argument: 'where',
+        own: (_model, args) => ({ filter: prefixFilter(args), order: [] }),
+      },
     },
     ...byIndex,
   ];
@@ -92,7 +97,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
     kind: 'changes',
     model: model.name,
     async run({ options: { level } }, args, context, info) {
-      const { principal, account, clock } = context;
+      const { principal, account } = context;
       const { allowedLevels } = account.quota;
       if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
       checkIndexVariables(indexed, info);
@@ -102,15 +107,19 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
       const snapshot = args['snapshot'] === true;
       let events: AsyncIterableIterator<ChangeEvent>;
       let isShown: (entry: Entry) => boolean = () => true;
-      if (where && (args[where.argument] ?? null) !== null) {
+      if (where && needsFilter(model, { where, args, context })) {
         const request = { model: model.name, where, args, level, context };
-        const currentFilter = await followSchema(request, info);
-        events = await subscribeFiltered({ clock, currentFilter, after, snapshot });
+        const filter = await followSchema(request, info);
+        events = await subscribeToFilter(
+          { keyspace: model.name, filter, after, snapshot },
+          request,
+        );
       } else {
         const options = { after, snapshot, consistency: level, allowedLevels };
         const request = { keyspace: model.name, ...select(args), ...options };
         events = await context.changes.subscribe(principal, request);
-        if (where) isShown = (entry) => matchesAsShown(model, entry, () => where.own(model, args));
+        if (where)
+          isShown = (entry) => matchesAsShown(model, entry, () => where.own(model, args).filter);
       }
       // The meter counts the values that the event's relations read.
       return mapMetered(events, context, (event, responseSize) =>
@@ -124,6 +133,20 @@ interface FilterRequest extends Omit<LiveScope, 'models'> {
   readonly model: string;
   readonly where: NonNullable<SubscriptionField['where']>;
   readonly args: Arguments;
+}
+
+/** The arguments of an index on a list may have no equivalent filter. Its window is then ignored. */
+function needsFilter(
+  model: Model,
+  { where, args, context }: Omit<FilterRequest, 'model' | 'level'>,
+): boolean {
+  if ((args[where.argument] ?? null) !== null) return true;
+  try {
+    return context.liveWindow !== undefined && Boolean(where.own(model, args));
+  } catch (error) {
+    if (error instanceof StoreError) return false;
+    throw error;
+  }
 }
 
 /** Returns a function that gives the filter under the tenant's current schema, or the last one that could be read. */
@@ -154,8 +177,14 @@ function createFilter(
   if (!model) throw keyspaceNotFound(name);
   const { argument, own } = where;
   const scope = { models, principal: context.principal, argument, info };
-  const filter = allOf([own(model, args), toFilter(model, args[argument], scope)]);
-  return toLiveFilter(model, filter, { context, models, level });
+  const query = own(model, args);
+  const filter = allOf([query.filter, toFilter(model, args[argument], scope)]);
+  const { liveWindow } = context;
+  const order = toOrder(model, liveWindow?.orderBy);
+  const window = liveWindow && { ...liveWindow, order: order.length > 0 ? order : query.order };
+  const live = toLiveFilter({ model, filter, window }, { context, models, level });
+  reportLivePlan(context, model, filter, live.sources);
+  return live;
 }
 
 /** The feed selects a record in conflict by any of its versions, but the client sees only one. */

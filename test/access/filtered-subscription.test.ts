@@ -1,39 +1,40 @@
 import { expect, test } from '@jest/globals';
-import { StoreError } from '../../../src/base/errors.ts';
-import { subscribeFiltered } from '../../../src/data/feed/filtered/filtered-subscription.ts';
-import { EventQueue } from '../../../src/data/feed/subscription/event-queue.ts';
-import { simulated } from '../simulated.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { assembleAccess } from '../../src/app/assembly/access.ts';
+import { EventQueue } from '../../src/data/feed/subscription/event-queue.ts';
+import { simulated } from '../feed/simulated.ts';
+import { admin } from './support.ts';
 
 const entry = (key, value) => ({ key, live: [{ value }] });
 const changed = (key, value) => ({ __typename: 'EntryChanged', entry: entry(key, value) });
 const skipped = (key, value) => ({ __typename: 'EntryLeft', key, skipped: entry(key, value) });
-const limits = { maxKeys: 4, maxSeedKeys: 2, maxSpareDepartures: 2 };
 const unavailable = new StoreError('QUORUM_UNAVAILABLE', 'No quorum.');
 
-/** The value `yes` matches, and `unread` cannot be decided. Each seed is a list of keys or an error. */
+/** The value `yes` matches, and `unread` cannot be decided. Each seed is a list of keys, of which two are read, or an error. */
 async function run(seeds, events) {
   const lines = [];
   await simulated(async (world) => {
-    const source = new EventQueue({ maxLength: 100, maxSize: Infinity }, () =>
+    const source = new EventQueue({ maxLength: Infinity, maxSize: Infinity }, () =>
       lines.push('closed'),
     );
     const push = (event) => source.push({ create: () => ({ ...event, cursor: 'c' }), size: 0 });
     const filter = {
       id: 'filter',
-      sources: [{ id: 'source', open: async () => source }],
+      sources: [{ part: {} }],
       related: [],
       matches: async ({ live }) => ({ yes: true, no: false })[live[0].value],
-      linkOf: () => '',
       async *readMatches() {
         const keys = seeds.shift() ?? [];
         if (keys instanceof Error) throw keys;
-        for (const key of keys) yield { entries: [entry(key, 'yes')], isLast: false };
-        yield { entries: [], isLast: true };
+        for (const key of keys.slice(0, 2)) yield { entries: [entry(key, 'yes')], isLast: false };
+        yield { entries: [], isLast: keys.length <= 2 };
       },
     };
     push({ __typename: 'FeedBookmark' });
-    const { clock } = world.gateways[0].assembled.deps;
-    const filtered = await subscribeFiltered({ clock, limits, currentFilter: () => filter });
+    const { assembled } = world.gateways[0];
+    const filtered = await assembleAccess({ assembled, store: assembled.store })
+      .protectFeed({ subscribe: async () => source })
+      .subscribe(admin, { keyspace: 'app', filter: () => filter });
     const collect = async () => {
       for await (const { __typename, key, entry: sent } of filtered)
         if (__typename === 'FeedGap') lines.push('gap');
@@ -41,7 +42,7 @@ async function run(seeds, events) {
     };
     void collect();
     for (const event of events) {
-      push(event);
+      [event].flat().forEach(push);
       await world.sleep(10);
     }
     await filtered.return();
@@ -51,6 +52,7 @@ async function run(seeds, events) {
 }
 
 const each = (keys, value) => [...keys].map((key) => changed(key, value));
+const many = (count) => Array.from({ length: count }, (_, n) => `k${n}`);
 
 test.each([
   ['a seeded key leaves once', [['b']], each('abb', 'no'), '-b'],
@@ -63,14 +65,14 @@ test.each([
   [
     'past the memory bound, every key may be held',
     [[]],
-    [...each('abcde', 'yes'), ...each('az', 'no')],
-    '+a +b +c +d +e -a -z',
+    [each(many(10_001), 'yes'), ...each('az', 'no')],
+    `+${many(10_001).join(' +')} -a -z`,
   ],
   [
     'a failed seed is repeated with a gap',
     [unavailable, ['d']],
-    each('abcd', 'no'),
-    '-a -b gap -d',
+    [each(many(100), 'no'), ...each('cd', 'no')],
+    `-${many(100).join(' -')} gap -d`,
   ],
   [
     'a gap of the source seeds again',

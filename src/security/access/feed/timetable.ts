@@ -1,0 +1,68 @@
+import { detached } from '../../../base/runtime/detached.ts';
+import { newestTimeUs } from '../../../data/feed/dedup/newest.ts';
+import { nextChange, type TimedChange } from '../../../data/rules/time-effects.ts';
+import type { Entry } from '../../../data/service/store.ts';
+import type { UserRequest } from '../user-request.ts';
+
+/** The first change replaces the view, so later ones matter only if writes cancel all before them. */
+const maxKeys = 32;
+/** The time between two checks of the rows whose next change is not known. */
+export const recheckMs = 10_000;
+/** The client may read from a gateway whose clock is this far behind. */
+const clockSkewMs = 1_000;
+
+interface Forecast extends TimedChange {
+  /** True if the entry has had another verdict while the client could read it. */
+  readonly hasChanged: boolean;
+}
+
+/** The next times at which the rules reveal or hide a key of a view, without any write. Times are wall times. */
+export class Timetable {
+  readonly #request: UserRequest;
+  readonly #startMs: number;
+  #changes = new Map<string, number>();
+  /** Changes from this time on may be missing. */
+  #endMs = Infinity;
+  #wasDue = false;
+
+  constructor(request: UserRequest) {
+    this.#request = request;
+    this.#startMs = request.nowMs - clockSkewMs;
+  }
+
+  get isDue(): boolean {
+    return this.#wasDue || Math.min(...this.#changes.values()) <= this.#request.nowMs;
+  }
+
+  get hasEnded(): boolean {
+    return this.#endMs <= this.#request.nowMs;
+  }
+
+  /** Returns the entry's first change after `sinceMs`. Call it inside `settle`. */
+  forecast(entry: Entry, sinceMs: number): Forecast {
+    const request = this.#request;
+    const { rules, claims, recordType, lookups } = request;
+    const [lookup, peek] = [lookups.get.bind(lookups), lookups.peek.bind(lookups)];
+    const access = { operation: 'READ', key: entry.key, values: request.valuesOf(entry) } as const;
+    const after = (nowMs: number) =>
+      nextChange(rules, { claims, recordType, nowMs, lookup, peek }, access);
+    const writtenMs = newestTimeUs(entry.cell) / 1_000;
+    const first = after(Math.min(sinceMs, Math.max(this.#startMs, writtenMs)));
+    if (first.atMs > sinceMs) return { ...first, hasChanged: false };
+    return { ...after(sinceMs), hasChanged: first.isCertain };
+  }
+
+  /** Replaces the key's next change. One that has already happened stays due. */
+  set(key: string, change?: TimedChange): void {
+    const { nowMs } = this.#request;
+    this.#wasDue ||= (this.#changes.get(key) ?? Infinity) <= nowMs;
+    this.#changes.delete(key);
+    if (!change || change.atMs >= this.#endMs) return;
+    if (change.isCertain) this.#changes.set(detached(key), change.atMs);
+    else this.#endMs = Math.min(this.#endMs, Math.max(change.atMs, nowMs + recheckMs));
+    if (this.#changes.size < 2 * maxKeys) return;
+    const sorted = [...this.#changes].sort(([, a], [, b]) => a - b);
+    this.#changes = new Map(sorted.slice(0, maxKeys));
+    this.#endMs = Math.min(this.#endMs, sorted[maxKeys]?.[1] ?? Infinity);
+  }
+}
