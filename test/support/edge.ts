@@ -49,7 +49,9 @@ function withFilters({ feed }: MemoryStore, metrics: GatewayDeps['metrics']): Me
   const deps = { coordinator: { clock: systemClock, metrics }, directory: { find: () => {} } };
   const filtered = protectFeed(deps as never, feed);
   const subscribe: typeof feed.subscribe = (caller, args) =>
-    'filter' in args ? filtered.subscribe({ ...caller, role: 'READER' }, args) : feed.subscribe(caller, args);
+    'filter' in args
+      ? filtered.subscribe({ ...caller, role: 'READER' }, args)
+      : feed.subscribe(caller, args);
   return Object.create(feed, { subscribe: { value: subscribe } });
 }
 

@@ -27,7 +27,11 @@ const pageOf = (size, isBackward = false) => ({
 /** Returns a function that takes the number of rows that the scans of a subscriber and its rules have returned. */
 function countRows({ gateways: [{ assembled }] }, services) {
   let rows = 0;
-  for (const [store, method] of [[services.store, 'scan'], [assembled.store, 'find'], [assembled.store, 'range']]) {
+  for (const [store, method] of [
+    [services.store, 'scan'],
+    [assembled.store, 'find'],
+    [assembled.store, 'range'],
+  ]) {
     const read = store[method];
     store[method] = async (...args) => {
       const result = await read(...args);
@@ -133,12 +137,13 @@ test.each([
       const subscriber = await watch({ as: ada, ...request });
       await world.sleep(15_000);
       expect([subscriber.list.has('t'), subscriber.take()]).toEqual([false, []]);
-      await world.sleep(7_000);
+      // The subscriber reads from a gateway whose clock is behind, so it needs the second gap.
+      await world.sleep(9_000);
       expect(subscriber.list.has('t')).toBe(true);
       await world.sleep(20_000);
       expect(subscriber.list.has('t')).toBe(false);
     },
-    { schema, cluster: { skewMaxMs: 0 } },
+    { schema },
   ),
 );
 
@@ -147,7 +152,10 @@ test('a subscription leaves the index that the rules chose when they change', ()
     async ({ world, write, watch }) => {
       const subscriber = await watch({ as: user('b1'), where: '{}' });
       const rules = [{ keys: '**', allow: ['READ'] }];
-      await world.gateways[0].assembled.directory.changeForPush('t', 'Task', (old) => ({ ...old, rules }));
+      await world.gateways[0].assembled.directory.changeForPush('t', 'Task', (old) => ({
+        ...old,
+        settings: { ...old.settings, rules },
+      }));
       await world.sleep(8_000);
       await write('Task', 'other', task({ boardId: 'b2' }));
       await world.sleep(1_000);
