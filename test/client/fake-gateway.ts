@@ -2,6 +2,7 @@ import { assembleSchemas } from '../../src/app/assembly/schemas.ts';
 import { assembleStore } from '../../src/app/assembly/store.ts';
 import { derive } from '../../src/api/graphql/derived/derive.ts';
 import { createEngine } from '../../src/api/graphql/engine.ts';
+import { followParts, planParts } from '../../src/api/graphql/parts/follow.ts';
 import { rootSource } from '../../src/base/json/source.ts';
 import { stringifyResult } from '../../src/base/json/raw.ts';
 import { parseExact } from '../../src/base/json/exact-values.ts';
@@ -107,6 +108,32 @@ export function createFakeGateway() {
     return plain;
   }
 
+  /** Follows the parts of a query. `subscribe` stands in for the typed subscriptions that it needs. */
+  async function follow(
+    tenant,
+    { query, variables = {}, extensions },
+    { subscribe, errors: refusal },
+  ) {
+    const context = createRequestContext(services, {
+      principal: { tenant, role: 'ADMIN' },
+      preferences: parsePreferences(() => undefined, { quorate: extensions.quorate }),
+      variablesSource: () => rootSource(JSON.stringify(variables)),
+    });
+    const document = engine.parse(query);
+    const models = await engine.selectSchema(document, context.principal);
+    const errors = engine.validate(document, context.principal, { models });
+    if (errors.length > 0) return [{ errors }].values();
+    const { records, meta } = extensions.quorate;
+    const own = { noCache: true, quorate: { records, meta } };
+    const operation = { document, variables, context, models };
+    return followParts(planParts(operation, context.preferences.quorate.follow), {
+      subscribe,
+      execute: async (request) =>
+        refusal ? { errors: refusal } : execute(tenant, { ...request, extensions: own }),
+      publicError: engine.publicError,
+    });
+  }
+
   async function push(tenant, sdl) {
     await run(
       tenant,
@@ -146,5 +173,5 @@ export function createFakeGateway() {
     for (const follower of [...followers]) follower();
   }
 
-  return { execute, run, push, catalogs, entry, publish, log, followers };
+  return { execute, follow, run, push, catalogs, entry, publish, log, followers };
 }

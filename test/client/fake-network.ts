@@ -1,3 +1,4 @@
+import { EventEmitter, on } from 'node:events';
 import { selects } from '../../packages/client/src/sync/key-order.ts';
 import { parseExact } from '../../src/base/json/exact-values.ts';
 import { toFilter } from '../../src/api/graphql/models/queries/arguments.ts';
@@ -17,6 +18,10 @@ export function tokenOf(user: string, claims = {}): string {
   };
   return `e30.${Buffer.from(JSON.stringify(payload)).toString('base64url')}.x`;
 }
+
+/** Tells the client's own reads from the application's operations, whose documents they use. */
+export const nameOf = ({ operationName, extensions }) =>
+  extensions?.quorate?.read ? 'reread' : operationName;
 
 function claimsOf(authorization = '') {
   const payload = authorization.split('.')[1];
@@ -87,6 +92,9 @@ export function createFakeNetwork(gateway) {
     /** The tenants whose tokens have the USER role, without any access rules. The others have ADMIN. */
     restricted: new Set(),
     requests: [],
+    follows: [],
+    /** The code with which the reads at the start of a typed feed fail. */
+    startCode: undefined,
     sockets,
     cut() {
       network.isDown = true;
@@ -140,12 +148,14 @@ export function createFakeNetwork(gateway) {
         const { type, id, payload } = JSON.parse(text);
         if (type === 'ping') this.#emit({ type: 'pong' }, 0);
         if (type === 'complete') {
+          this.feeds.get(id)?.return?.();
           gateway.followers.delete(this.feeds.get(id));
           this.feeds.delete(id);
         }
         if (type === 'subscribe' && payload.variables.keyspace)
           void this.#follow(id, payload.variables);
-        else if (type === 'subscribe') this.#followRecords(id, payload);
+        else if (payload?.extensions?.quorate?.follow) void this.#followParts(id, payload);
+        else if (type === 'subscribe') this.#subscribe(id, payload);
         if (type !== 'connection_init') return;
         this.tenant = tenantOf(payload.authorization);
         if (this.tenant) this.#emit({ type: 'connection_ack' });
@@ -156,6 +166,7 @@ export function createFakeNetwork(gateway) {
         if (this.readyState === 3) return;
         this.readyState = 3;
         sockets.delete(this);
+        for (const results of this.feeds.values()) results.return?.();
         for (const follower of this.feeds.values()) gateway.followers.delete(follower);
         setTimeout(() => this.onclose?.({ code, reason: '' }));
       }
@@ -194,14 +205,54 @@ export function createFakeNetwork(gateway) {
         follower();
       }
 
+      async #followParts(id, request) {
+        network.follows.push(request);
+        this.feeds.set(id, {});
+        const results = await gateway.follow(this.tenant, request, {
+          subscribe: async (one) => this.#feedOf(one),
+          errors: network.startCode && [errorOf(network.startCode)],
+        });
+        if (!this.feeds.has(id) || this.readyState !== 1) return results.return?.();
+        this.feeds.set(id, results);
+        for await (const payload of results) this.#emit({ id, type: 'next', payload });
+        if (this.feeds.delete(id)) this.#emit({ id, type: 'complete' });
+      }
+
+      #feedOf({ query, variables, hasRecords }) {
+        const args = [...query.matchAll(/(\w+): \$(\w+)/g)]
+          .filter(([, name]) => name !== 'consistency')
+          .map(([, name, variable]) => [name, variables[variable]]);
+        const emitter = new EventEmitter();
+        const queue = on(emitter, 'event');
+        const follower = this.#followRecords(query, Object.fromEntries(args), (event) =>
+          emitter.emit('event', hasRecords ? event : { __typename: event.__typename }),
+        );
+        if (!follower) return { errors: [errorOf('BAD_USER_INPUT')] };
+        const events = {
+          next: () =>
+            queue
+              .next()
+              .then(({ done, value }) => ({ done, value: { data: { event: value?.[0] } } })),
+          return: () => gateway.followers.delete(follower) && queue.return(),
+        };
+        return { [Symbol.asyncIterator]: () => events };
+      }
+
+      #subscribe(id, { query, variables }) {
+        const follower = this.#followRecords(query, variables, (event, field) =>
+          this.#emit({ id, type: 'next', payload: { data: { [field]: event } } }),
+        );
+        if (follower) this.feeds.set(id, follower);
+        else this.#emit({ id, type: 'error', payload: [errorOf('BAD_USER_INPUT')] });
+      }
+
       /**
        * Serves a typed subscription that has equalities and `where`. Departures have no revision, as for a USER. Whatever
        * depends on a relation is a gap.
        */
-      #followRecords(id, { query, variables }) {
+      #followRecords(query, variables, onEvent) {
         const [, field] = /(\w+Changed)/.exec(query);
-        const event = (data) =>
-          this.#emit({ id, type: 'next', payload: { data: { [field]: data } } });
+        const event = (data) => onEvent(data, field);
         const models = gateway.catalogs.get(this.tenant) ?? [];
         const own = models.find(({ names }) => field.startsWith(names.one));
         const related = own?.relations.filter(({ name }) =>
@@ -211,7 +262,7 @@ export function createFakeNetwork(gateway) {
         try {
           isSelected = selectorOf(models, own, variables);
         } catch {
-          return this.#emit({ id, type: 'error', payload: [errorOf('BAD_USER_INPUT')] });
+          return undefined;
         }
         let position = gateway.log.length;
         const follower = () => {
@@ -229,9 +280,9 @@ export function createFakeNetwork(gateway) {
               event({ __typename: `${model.name}Left`, id: key, revision: null });
           }
         };
-        this.feeds.set(id, follower);
         gateway.followers.add(follower);
         event({ __typename: 'FeedBookmark' });
+        return follower;
       }
 
       #emit(message, delayMs = network.socketDelayMs) {

@@ -8,6 +8,7 @@ import { Bindings } from '../../packages/client/src/models/writes/pending-mutati
 import { useEntry, useFind, useRange } from '../../packages/client/src/react.ts';
 import { ListState } from '../../packages/client/src/sync/list-state.ts';
 import { Queue } from '../../packages/client/src/sync/queue.ts';
+import { FeedStart } from '../../packages/client/src/models/live/feed-start.ts';
 import { Rereads } from '../../packages/client/src/sync/rereads.ts';
 import { tokenOf } from './fake-network.ts';
 import { createTypedWorld, generatedSdl, mutations, outboxOf } from './typed-world.ts';
@@ -404,6 +405,7 @@ const controls = {
     steps: 'lag+1000 theirs:a:p:99',
     failure: /"shown"/,
     apply() {
+      jest.spyOn(FeedStart.prototype, 'accept').mockReturnValue(undefined);
       const { follow } = Rereads.prototype;
       jest.spyOn(Rereads.prototype, 'follow').mockImplementation(function (list) {
         if (!list.edge) follow.call(this, list);
@@ -411,13 +413,13 @@ const controls = {
     },
   },
   'stored writes are not restored': {
-    steps: 'lag lag+3000 cut vote+300 reload',
+    steps: 'lag lag+3000 cut vote+300 reload+1000',
     failure: /"lost"/,
     apply: () => jest.spyOn(Queue.prototype, 'restore').mockReturnValue(undefined),
   },
   'stored creations are not restored': {
     only: 'generated',
-    steps: 'lag lag+3000 cut mine:g:p:1+300 reload',
+    steps: 'lag lag+3000 cut mine:g:p:1+300 reload+1000',
     failure: /"created"/,
     apply: () => jest.spyOn(Queue.prototype, 'restore').mockReturnValue(undefined),
   },

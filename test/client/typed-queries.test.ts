@@ -147,14 +147,12 @@ describe('a count', () => {
   test('for each of twenty rows takes one subscription, and one request without records', async () => {
     for (let at = 10; at < 29; at++) await run(mutations.project, { id: `q${at}` });
     const page = await open(counts);
-    expect(subscriptions()).toBe(2);
+    expect([subscriptions(), world.gateway.followers.size]).toEqual([1, 2]);
     await run(mutations.update, { id: 'a', input: { projectId: 'q11' } });
     await pass(500);
     expect(countsOf(page)).toBe('501'.padEnd(20, '0'));
     expect(world.network.requests).toHaveLength(1);
-    expect(Object.keys(page.client.extract()).filter((key) => key.startsWith('Task:'))).toEqual([
-      'Task:a',
-    ]);
+    expect(Object.keys(page.client.extract()).filter((key) => key.startsWith('Task:'))).toEqual([]);
   });
 
   test('is read at most once a second, and not at all once it has settled', async () => {
@@ -244,11 +242,14 @@ describe('a count', () => {
     ];
     const client = world.connect();
     const pages = [await open(texts[0], {}, client), await open(texts[1], {}, client)];
+    world.network.fate = ({ query }) => ({ responseMs: query.includes('sum') ? 5 : 300 });
     await add('x', 99, 'o');
     await pass(5_000);
     for (const [at, page] of pages.entries())
       expect(page.now.data).toMatchObject(await run(texts[at]));
-    expect(world.network.requests).toHaveLength(2);
+    // Neither query lacked its fields of the new group, which would have made Apollo refetch it.
+    expect(world.network.requests).toEqual(world.requestsNamed('reread'));
+    expect(world.network.requests.length).toBeLessThanOrEqual(4);
   });
 
   test.each([false, true])(

@@ -1,5 +1,6 @@
 import { gql } from '@apollo/client';
 import { useQuery } from '@apollo/client/react';
+import { nameOf } from './fake-network.ts';
 import { createWorld, finish } from './world.ts';
 
 export const sdl = `
@@ -65,8 +66,7 @@ export async function createTypedWorld(users = ['ann'], seed = 1, schema = sdl) 
         () => 'OK',
         (error) => error.errors?.[0].extensions?.code ?? error.message,
       ),
-    requestsNamed: (name) =>
-      world.network.requests.filter(({ operationName }) => operationName === name),
+    requestsNamed: (name) => world.network.requests.filter((request) => nameOf(request) === name),
   });
 }
 

@@ -168,9 +168,10 @@ test('hooks and typed lists work at LOCAL_QUORUM while their region is cut off',
 
   // Keyspace "plain" defaults to QUORUM, which no request may have waited for.
   const levels = [...writer.requests, ...reader.requests]
-    .filter(({ operationName }) => /^Quorate(Entr|Level|Page|Range|Put)/.test(operationName))
+    .filter(({ operationName }) => /^Quorate(Entr|Level|Range|Put)/.test(operationName))
     .map(({ operationName, variables }) => `${operationName} ${variables.consistency}`);
-  expect(levels).toContain('QuoratePage LOCAL_QUORUM');
+  for (const { extensions } of reader.requests)
+    for (const { level } of extensions?.quorate?.read ?? []) levels.push(level);
   expect(levels.filter((line) => !line.endsWith('LOCAL_QUORUM'))).toEqual([]);
   await expect(
     ask('eu', '{ range(keyspace: "plain", timeoutMs: 200) { __typename } }'),

@@ -121,6 +121,7 @@ export interface RequestOptions {
   readonly reservation?: Reservation | undefined;
   readonly unreservedBytes?: number;
   readonly arrival?: Arrival;
+  readonly liveWindow?: LiveWindow | undefined;
   readonly principal: Principal;
   readonly transport: RequestContext['transport'];
   readonly preferences: Preferences;
@@ -163,6 +164,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     responseSize: admission.budget.createResponseMeter(activeReservation, principal.role),
     reservation: activeReservation,
     arrival: request.arrival,
+    liveWindow: request.liveWindow,
     progress: {
       waitedMs: 0,
       isAbandoned: undefined,

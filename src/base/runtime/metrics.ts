@@ -92,6 +92,11 @@ export function createMetrics() {
     }),
     subscriptions: gauge('quorate_open_subscriptions', 'Open change subscriptions'),
     sockets: gauge('quorate_open_sockets', 'Open WebSocket connections'),
+    parts: counter(
+      'quorate_query_parts_total',
+      'Parts of live queries, by outcome: read, followed, followed_unread or refused',
+      ['outcome'],
+    ),
     feedEvents: counter('quorate_feed_events_total', 'Events sent to subscribers', ['kind']),
   };
 }

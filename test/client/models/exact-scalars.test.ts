@@ -46,7 +46,7 @@ test('a live list places pending and confirmed decimals by value', () =>
     );
     await pass(2_000);
     expect(rounded.now.error.message).toContain('as a string');
-    expect(JSON.stringify(world.requestsNamed('QuoratePage'))).not.toContain('9007199254740992');
+    expect(JSON.stringify(world.network.follows)).not.toContain('900719925474099');
     await world.run('ann', mutations.update, { id: 'f', input: { due: '9.5' } });
     await pass(2_000);
     expect(idsOf(sorted.now.data.tasks)).toBe('baf');

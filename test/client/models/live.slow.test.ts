@@ -1,6 +1,7 @@
 import { gql } from '@apollo/client';
 import { describe, expect, test } from '@jest/globals';
 import { signIn } from '../../../packages/client/src/connect.ts';
+import { livenessOf } from '../../../packages/client/src/sync/live-status.ts';
 import { documents, sdl, until, useGateways } from './support.ts';
 
 const world = useGateways();
@@ -120,10 +121,12 @@ describe('a watched list', () => {
         }
       }
     `;
-    // The read that follows the subscription starts with two rows loaded, and must still keep all five.
-    const reread = ada.device.hold('QuoratePage');
     const list = ada.watch(query, { boardId: board.boardId });
     await list.shows('cd');
+    // The read for the moved row's cursor starts with two rows shown, and must still keep all five.
+    const reread = ada.device.hold('reread');
+    await until(() => expect(livenessOf(ada.client).current().state).toBe('live'));
+    await board.update('d', { rank: 41 });
     await reread.arrived;
     await list.query.fetchMore({
       variables: { before: list.data().tasksByBoard.pageInfo.startCursor },
@@ -132,7 +135,7 @@ describe('a watched list', () => {
     await board.update('e', { rank: 25 });
     await list.shows('abecd');
     reread.release();
-    await until(() => expect(ada.device.named('QuoratePage').length).toBeGreaterThanOrEqual(3));
+    await until(() => expect(ada.device.named('reread').length).toBeGreaterThanOrEqual(2));
     expect(list.titles()).toBe('abecd');
     await board.update('a', { rank: null });
     await list.shows('becd');
@@ -292,7 +295,7 @@ test("the next user sees none of the previous user's records", async () => {
   await list.shows('secret!');
 });
 
-test('subscriptions are shared, bounded, and closed with their last query', async () => {
+test('subscriptions are shared, and closed with their last query', async () => {
   const [board, ada] = [
     await world.board('abcd'),
     await world.open('ada', { models: { maxSubscriptions: 3 } }),
@@ -303,9 +306,9 @@ test('subscriptions are shared, bounded, and closed with their last query', asyn
   await until(() => expect(ada.device.subscriptions).toBe(1));
   const watchTask = (title) => ada.watch(documents.task, { id: board.id(title) });
   const tasks = [...'ab'].map(watchTask);
-  await until(() => expect(ada.device.subscriptions).toBe(3));
+  await until(() => expect(ada.device.subscriptions).toBe(2));
   tasks.push(...[...'cd'].map(watchTask));
-  await until(() => expect(ada.device.subscriptions).toBe(1));
+  await until(() => expect(ada.device.subscriptions).toBe(3));
   await board.update('d', { title: 'D', rank: 1 });
   await Promise.all([tasks[3].matches({ task: { title: 'D' } }), lists[1].shows('DAb')]);
   for (const view of [...lists, ...tasks]) view.close();

@@ -5,6 +5,7 @@ import { storeOf } from '../../../packages/client/src/keys/client-store.ts';
 import { startRealEdge } from '../../support/real-edge.ts';
 import { eventually } from '../../support/store.ts';
 import { mustSend, userToken } from '../../support/user-requests.ts';
+import { nameOf } from '../fake-network.ts';
 
 const isMember = (value) => `"auth.sub in get('Board', ${value}.boardId).members"`;
 
@@ -183,7 +184,7 @@ class Device {
   }
 
   named(name) {
-    return this.sent.filter(({ operationName }) => operationName === name);
+    return this.sent.filter((request) => nameOf(request) === name);
   }
 
   disconnect() {
@@ -199,7 +200,7 @@ class Device {
     const previous = this.intercept;
     let isTaken = false;
     this.intercept = async (request) => {
-      if (isTaken || request.operationName !== name) return previous(request);
+      if (isTaken || nameOf(request) !== name) return previous(request);
       isTaken = true;
       arrival.resolve();
       await gate.promise;

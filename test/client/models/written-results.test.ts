@@ -73,6 +73,7 @@ describe.each([
 
   test('is dropped if the gateway denies its query', async () => {
     world.network.restricted.add('ann');
+    world.network.startCode = 'FORBIDDEN';
     world.network.fate = ({ operationName }) =>
       operationName !== 'QuorateModels' && { code: 'FORBIDDEN' };
     const page = world.query(client, text);

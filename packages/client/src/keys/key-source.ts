@@ -65,7 +65,7 @@ const lastPage = { hasNextPage: false, hasPreviousPage: false, startCursor: null
 
 /** Reads and follows keys for the engine, through `get`, `getMany`, `range`, `find` and `changes`. */
 export class KeySource implements Source<EntryNode> {
-  readonly batchesReads = false;
+  readonly readsAtStart = false;
   readonly #transport: Transport;
   readonly #keys: KeySink;
   /** Each keyspace's default read level. A later change of that level leaves rereads at a quorum. */

@@ -49,7 +49,6 @@ export class KeyStore {
       },
       source: new KeySource(deps.transport, this),
       // A subscription to a whole keyspace could be far larger than those that it replaces.
-      maxSubscriptions: Infinity,
       publish: () => {
         this.flush();
         return deps.demand();

@@ -37,7 +37,7 @@ export interface ModelOptions {
    */
   readonly live?: boolean;
   /**
-   * The number of subscriptions above which a model's gets and lists share one subscription to the whole model.
+   * The number of live records and lists above which similar lists always share a feed, to save quota.
    *
    * @default 50
    */

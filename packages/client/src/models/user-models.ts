@@ -23,7 +23,8 @@ import { WholeRecords } from './documents/whole-records.ts';
 import { selectedFields, type Request, type Selected } from './documents/selections.ts';
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
-import type { ModelCatalog, Values } from './schema/catalog.ts';
+import { pathToModel, type Site } from './live/parts.ts';
+import { membersOf, type ModelCatalog, type Values } from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 
 export interface UserModelsDeps {
@@ -58,6 +59,9 @@ export class UserModels implements PolicySource {
   readonly #writer: CacheWriter;
   /** The read levels of each query whose records are being verified. Such a query may not be watched. */
   readonly #verifiedLevels = new Set<readonly unknown[]>();
+  readonly #gateway: ModelSource;
+  /** The last query that returned records of each model. */
+  readonly #lastQueries = new Map<string, Request>();
   #isStopped = false;
 
   constructor(deps: UserModelsDeps, user: User) {
@@ -74,13 +78,14 @@ export class UserModels implements PolicySource {
       () => this.data,
       () => this.author.sub,
     );
+    this.#gateway = new ModelSource(this, maxSubscriptions);
     this.#engine = new Engine({
       type: this.edits,
-      source: new ModelSource(this),
-      maxSubscriptions,
+      source: this.#gateway,
       publish: () => {
         if (this.#updateDemand() && !this.summaries.mustWait(this.demand.summaryFields.keys()))
           this.#writer.publish(this.data.takeChanges());
+        this.#gateway.feeds.wake();
         return this.isActive ? this.demand : undefined;
       },
       onEvicted: (evicted) => this.#writer.evict(evicted),
@@ -132,10 +137,29 @@ export class UserModels implements PolicySource {
       },
       response,
     );
-    const { operation } = getMainDefinition(request.query) as OperationDefinitionNode;
+    const definition = getMainDefinition(request.query) as OperationDefinitionNode;
+    // A followed query has events too.
+    const operation: string = options.kind === 'event' ? 'subscription' : definition.operation;
     const fields = request.fields ?? selectedFields(request);
     reader.read(operation, this.selections.fieldsOf(operation, fields, request.query));
+    const { query, variables } = request;
+    if (operation === 'query' && !request.fields)
+      for (const { collection } of reader.records)
+        this.#lastQueries.set(collection, { query, variables });
     return reader.records;
+  }
+
+  /** Returns a field through which any record of a model can be read, preferably of a query that is shown. */
+  siteOf(model: string): Site | undefined {
+    const watched = (isLoaded: boolean) =>
+      [...this.#deps.watches.all]
+        .filter(({ query, isEstablished }) => query && isEstablished === isLoaded)
+        .map(({ options }) => ({ query: options.query, variables: membersOf(options.variables) }));
+    for (const request of [...watched(true), this.#lastQueries.get(model), ...watched(false)]) {
+      const path = request && pathToModel(this.catalog, model, selectedFields(request));
+      if (path) return { request, path };
+    }
+    return undefined;
   }
 
   acceptFirstPage(list: ModelList, page: Page): void {

@@ -9,8 +9,6 @@ import { SyncData, type Changes } from './sync-data.ts';
 export interface EngineDeps<Value> {
   readonly type: ValueType<Value>;
   readonly source: Source<Value>;
-  /** The number of subscriptions above which a collection's followers share one. */
-  readonly maxSubscriptions: number;
   /** Shows the changes to the application, and returns what it watches. Undefined while its user is signed out. */
   readonly publish: () => Demand<Value> | undefined;
   readonly onEvicted: (evicted: Changes<Value>) => void;
@@ -20,8 +18,8 @@ export interface EngineDeps<Value> {
 
 /** The number of unused records and lists that stay cached for remounts. */
 const maxUnused = 1_000;
-/** How long the reads after one feed's start wait for the collection's other feeds, in order to share requests. */
-const gatherMs = 1_000;
+/** How long a loaded list waits for its feed's start, which makes further reads needless. */
+const startWaitMs = 2_000;
 
 /**
  * Keeps the data that one user watches current. After every batch of changes, one pass publishes them, opens and closes
@@ -38,20 +36,20 @@ export class Engine<Value> {
   #sweepAtSize = maxUnused;
 
   constructor(deps: EngineDeps<Value>) {
-    const { type, source, maxSubscriptions } = deps;
-    const onChange = (): void => this.schedule();
+    const { type, source } = deps;
+    const onChange = (atMs?: number): void =>
+      atMs === undefined ? this.schedule() : this.#scheduleAt(atMs);
     const data = (this.data = new SyncData(type, onChange));
     this.#deps = deps;
     this.rereads = new Rereads({
       data,
       source,
-      schedule: (atMs) => (atMs === undefined ? this.schedule() : this.#scheduleAt(atMs)),
+      schedule: onChange,
       onRecovered: () => this.#feeds.retryNow({ includesRefused: true }),
     });
     this.#feeds = new Feeds({
       data,
       source,
-      maxSubscriptions,
       onChange,
       onLive: () => {
         this.rereads.wake();
@@ -99,24 +97,25 @@ export class Engine<Value> {
     const { data, rereads } = this;
     this.#watch(demand.lists);
     const feeds = this.#feeds.follow(demand);
-    const starting = [...feeds.keys()].filter(({ phase }) => phase === 'starting');
-    this.#reportStatus([...feeds.keys()], demand);
-    const gathering = new Set(starting.map(({ target }) => target.collection));
+    this.#reportStatus(feeds, demand);
     for (const list of demand.lists) {
       list.isLive = demand.liveLists.has(list);
       if (!list.isLive) list.liveAt = Infinity;
     }
-    for (const [feed, followers] of feeds) {
-      const untilMs = feed.readAfterMs + gatherMs;
-      const gathers = this.#deps.source.batchesReads && gathering.has(feed.target.collection);
-      if (gathers && Date.now() < untilMs) this.#scheduleAt(untilMs);
-      else
-        for (const follower of followers)
-          if (follower instanceof ListState) this.#attach(follower, feed);
-          else data.doubt(follower, feed.readAfter);
-    }
     const nowMs = Date.now();
-    for (const list of demand.lists) rereads.follow(list, nowMs);
+    const waiting = new Set<unknown>();
+    for (const feed of feeds) {
+      const untilMs = feed.createdAtMs + startWaitMs;
+      const waits = this.#deps.source.readsAtStart && feed.phase === 'starting' && nowMs < untilMs;
+      if (waits) this.#scheduleAt(untilMs);
+      for (const follower of feed.followers) {
+        if (waits) waiting.add(follower);
+        if (follower instanceof ListState) this.#attach(follower, feed);
+        else data.doubt(follower, feed.readAfter);
+      }
+    }
+    for (const list of demand.lists)
+      if (!list.edge || !waiting.has(list)) rereads.follow(list, nowMs);
     const shown = new Set([...demand.records, ...demand.lists].map(({ collection }) => collection));
     rereads.settle(data.doubted().filter(({ collection }) => shown.has(collection)));
     if (data.recordCount + data.lists.size < this.#sweepAtSize) return;
@@ -137,6 +136,7 @@ export class Engine<Value> {
   #attach(list: ListState<Value>, feed: Feed<Value>): void {
     const { phase, readAfter, error } = feed;
     if (list.spec.dependsOn) list.outdate(feed.reportedAt, feed.reportedAtMs);
+    list.gapAtMs = Math.max(list.gapAtMs, feed.gapAtMs);
     const liveAt = phase === 'live' ? readAfter : Infinity;
     // A gap may mean that access has returned.
     if (phase === 'live' && liveAt !== list.liveAt) this.rereads.wake(list);

@@ -3,22 +3,18 @@ import { backoffMs, withJitter } from '../backoff.ts';
 import { asError } from '../errors.ts';
 import { feedRetryAfterMs } from '../links/resume-policy.ts';
 import { scheduleRetry } from '../network.ts';
-import type { Selection } from './list-spec.ts';
 import type { ListState } from './list-state.ts';
-import type { RecordState } from './record-state.ts';
-import type { Demand, FeedEvent, Source, Target } from './source.ts';
+import type { Demand, FeedEvent, Follower, Source, Target } from './source.ts';
 import type { SyncData } from './sync-data.ts';
 
 export interface FeedDeps<Value> {
   readonly data: SyncData<Value>;
   readonly source: Source<Value>;
-  readonly maxSubscriptions: number;
-  readonly onChange: () => void;
+  /** Requests another pass: now, or at a Unix time. */
+  readonly onChange: (atMs?: number) => void;
   readonly onLive: () => void;
   readonly onEvent: () => void;
 }
-
-export type Follower<Value> = RecordState<Value> | ListState<Value>;
 
 /** A subscription, and the records and lists that it keeps current. */
 interface Plan<Value> {
@@ -32,26 +28,35 @@ const backoff = { firstMs: 250, maxMs: 15_000 };
 export class Feeds<Value> {
   readonly #deps: FeedDeps<Value>;
   #open = new Map<string, Feed<Value>>();
+  /** The live feeds that have no followers, oldest first. */
+  readonly #lingering = new Map<string, { feed: Feed<Value>; untilMs: number }>();
 
   constructor(deps: FeedDeps<Value>) {
     this.#deps = deps;
   }
 
-  /** Returns each open feed with its followers. */
-  follow(demand: Demand<Value>): Map<Feed<Value>, Follower<Value>[]> {
-    const { source, maxSubscriptions } = this.#deps;
-    const previous = this.#open;
-    const followed = new Map<Feed<Value>, Follower<Value>[]>();
+  /** Returns the feeds that have followers. */
+  follow(demand: Demand<Value>): Feed<Value>[] {
+    const { source } = this.#deps;
+    const untilMs = Date.now() + (source.linger?.ms ?? 0);
+    for (const [key, feed] of this.#open) this.#lingering.set(key, { feed, untilMs });
+    const replaced: Feed<Value>[] = [];
     this.#open = new Map();
-    for (const { target, followers } of planFeeds(demand, source, maxSubscriptions)) {
-      const key = JSON.stringify([keyOf(target), source.signatureOf(target.collection)]);
-      const feed = previous.get(key) ?? new Feed(this.#deps, target);
-      previous.delete(key);
+    for (const [key, plan] of planFeeds(demand)) {
+      const signature = source.signatureOf(plan.target.collection, plan.followers);
+      const known = this.#lingering.get(key)?.feed;
+      const feed = known?.signature === signature ? known : new Feed(this.#deps, plan, signature);
+      if (known && known !== feed) replaced.push(known);
+      feed.followers = plan.followers;
+      this.#lingering.delete(key);
       this.#open.set(key, feed);
-      followed.set(feed, followers);
     }
     // Close last, because the socket closes with its last subscription.
-    for (const feed of previous.values()) feed.close();
+    for (const feed of replaced) feed.close();
+    const followed = [...this.#open.values()];
+    // A lingering feed must neither keep the socket open nor take the quota of a needed one.
+    const mayLinger = followed.length > 0 && !followed.some(({ phase }) => phase === 'refused');
+    this.#trim(mayLinger ? (source.linger?.maxFeeds ?? 0) - followed.length : 0);
     return followed;
   }
 
@@ -64,6 +69,7 @@ export class Feeds<Value> {
 
   /** Starts all subscriptions anew, because the user's access may have changed. */
   restart(): void {
+    this.#trim(0);
     for (const feed of this.#open.values()) {
       this.#deps.data.noteGap(feed.target.collection);
       feed.start();
@@ -73,6 +79,15 @@ export class Feeds<Value> {
   close(): void {
     for (const feed of this.#open.values()) feed.close();
     this.#open.clear();
+    this.#trim(0);
+  }
+
+  #trim(maxLingering: number): void {
+    for (const [key, { feed, untilMs }] of this.#lingering) {
+      if (feed.phase === 'live' && Date.now() < untilMs && this.#lingering.size <= maxLingering)
+        this.#deps.onChange(untilMs);
+      else if (this.#lingering.delete(key)) feed.close();
+    }
   }
 }
 
@@ -83,49 +98,20 @@ function isRefusal(error: unknown): boolean {
   );
 }
 
-function keyOf<Value>({ collection, selection, id }: Target<Value>): string {
-  return JSON.stringify([collection, selection?.key, id]);
-}
-
-/** Plans one feed for each record and selection. Beyond the limit, the collections with the most get a single one each. */
-function planFeeds<Value>(
-  demand: Demand<Value>,
-  source: Source<Value>,
-  maxSubscriptions: number,
-): Plan<Value>[] {
-  const byCollection = new Map<string, Map<string, Plan<Value>>>();
+/** Plans one feed for each record and selection. */
+function planFeeds<Value>(demand: Demand<Value>): Map<string, Plan<Value>> {
+  const plans = new Map<string, Plan<Value>>();
   const add = (target: Target<Value>, follower: Follower<Value>): void => {
-    const plans = byCollection.get(target.collection) ?? new Map<string, Plan<Value>>();
-    const key = keyOf(target);
+    const key = JSON.stringify([target.collection, target.selection?.key, target.id]);
     const plan = plans.get(key) ?? { target, followers: [] };
     plan.followers.push(follower);
-    byCollection.set(target.collection, plans.set(key, plan));
+    plans.set(key, plan);
   };
   for (const record of demand.liveRecords)
     add({ collection: record.collection, id: record.id }, record);
-  const wider = source.share?.(shareable(demand.liveLists));
-  for (const list of demand.liveLists) {
-    const { selection } = list.spec;
-    add({ collection: list.collection, selection: wider?.get(selection) ?? selection }, list);
-  }
-  const groups = [...byCollection].sort(([, a], [, b]) => b.size - a.size);
-  let count = groups.reduce((sum, [, plans]) => sum + plans.size, 0);
-  return groups.flatMap(([collection, plans]) => {
-    const all = [...plans.values()];
-    const merged = new Set(all.filter(({ target }) => !target.selection?.readsRelations));
-    if (count <= maxSubscriptions || merged.size < 2) return all;
-    count -= merged.size - 1;
-    const followers = [...merged].flatMap((plan) => plan.followers);
-    return [{ target: { collection }, followers }, ...all.filter((plan) => !merged.has(plan))];
-  });
-}
-
-/** Returns the selections whose lists use an event only as the reason for a read, so that a wider feed serves as well. */
-function shareable<Value>(lists: ReadonlySet<ListState<Value>>): Selection<Value>[] {
-  const specs = [...lists].map(({ spec }) => spec);
-  const exact = specs.filter(({ isSummary, selection }) => !isSummary && !selection.readsRelations);
-  const keys = new Set(exact.map(({ selection }) => selection.key));
-  return specs.map(({ selection }) => selection).filter(({ key }) => !keys.has(key));
+  for (const list of demand.liveLists)
+    add({ collection: list.collection, selection: list.spec.selection }, list);
+  return plans;
 }
 
 /**
@@ -134,14 +120,16 @@ function shareable<Value>(lists: ReadonlySet<ListState<Value>>): Selection<Value
  */
 export class Feed<Value> {
   readonly target: Target<Value>;
+  readonly signature: string;
+  readonly createdAtMs = Date.now();
+  followers: readonly Follower<Value>[];
   phase: 'starting' | 'live' | 'disconnected' | 'refused' = 'starting';
   /** When the feed last went live, reported a gap or was refused. Its followers need a read that starts later. */
   readAfter = 0;
-  /** The same moment in Unix milliseconds. */
-  readAfterMs = 0;
   /** When the feed last reported a change or a gap, and that moment in Unix milliseconds. */
   reportedAt = 0;
   reportedAtMs = -Infinity;
+  gapAtMs = -Infinity;
   /** Why the last attempt failed, until the feed is live again. */
   error: Error | undefined;
   /** Why the open subscription delivers nothing for now. */
@@ -150,8 +138,10 @@ export class Feed<Value> {
   #failures = 0;
   #stop = (): void => undefined;
 
-  constructor(deps: FeedDeps<Value>, target: Target<Value>) {
+  constructor(deps: FeedDeps<Value>, { target, followers }: Plan<Value>, signature: string) {
     this.#deps = deps;
+    this.followers = followers;
+    this.signature = signature;
     this.target = target;
     this.start();
   }
@@ -171,16 +161,19 @@ export class Feed<Value> {
     const fail = (error?: unknown): void => {
       if (!attempt.isOver) this.#fail(error);
     };
-    const subscription = this.#deps.source.subscribe(this.target).subscribe({
-      next: (event) => {
-        if (attempt.isOver) return;
-        if (event.type === 'stalled') return this.#setStall(event.error);
-        if (event.type === 'bookmark' || this.phase !== 'live') this.#setStall(undefined);
-        this.#onEvent(event);
-      },
-      error: fail,
-      complete: fail,
-    });
+    const subscription = this.#deps.source
+      .subscribe(this.target, () => this.followers)
+      .subscribe({
+        next: (event) => {
+          if (attempt.isOver) return;
+          if (event.type === 'restart') return this.#restart();
+          if (event.type === 'stalled') return this.#setStall(event.error);
+          if (event.type === 'bookmark' || this.phase !== 'live') this.#setStall(undefined);
+          this.#onEvent(event);
+        },
+        error: fail,
+        complete: fail,
+      });
     attempt.unsubscribe = () => subscription.unsubscribe();
     if (attempt.isOver) attempt.unsubscribe();
   }
@@ -196,7 +189,15 @@ export class Feed<Value> {
     this.#deps.onChange();
   }
 
+  #restart(): void {
+    this.start();
+    this.#deps.onChange();
+  }
+
   #setStall(error: Error | undefined): void {
+    // This read lacks a majority too, so it shows what the default level returns, and is repeated.
+    if (error && !this.stall && this.#deps.source.readsAtStart) this.#requireRead();
+    if (!error && this.stall) this.#deps.onLive();
     if (this.stall !== error) this.#deps.onChange();
     this.stall = error;
   }
@@ -218,11 +219,16 @@ export class Feed<Value> {
       this.reportedAtMs = Date.now();
       onChange();
     }
+    if (event.type === 'gap') this.gapAtMs = Date.now();
     if (event.type === 'left') this.#onLeft(event.id);
-    // A feed delivers each record's states in order, so this one replaces an earlier departure.
-    if (event.type === 'changed' && this.#lists()[0]?.departures.delete(event.id))
-      for (const list of this.#lists()) data.listChanged(list);
+    if (event.type === 'changed') this.#onChanged(event.id);
     onEvent();
+  }
+
+  /** A feed delivers each record's states in order, so this one replaces an earlier departure. */
+  #onChanged(id: string): void {
+    if (this.#lists()[0]?.departures.delete(id))
+      for (const list of this.#lists()) this.#deps.data.listChanged(list);
   }
 
   #onLeft(id: string): void {
@@ -244,7 +250,6 @@ export class Feed<Value> {
 
   #requireRead(): void {
     this.readAfter = this.#deps.data.tick();
-    this.readAfterMs = Date.now();
     this.#deps.onChange();
   }
 }

@@ -43,6 +43,12 @@ export class ListState<Value> {
   /** When an event or a write last may have changed a list that has `dependsOn`, and that moment in Unix milliseconds. */
   outdatedAt = 0;
   outdatedAtMs = -Infinity;
+  /** When the feed last reported a gap, in Unix milliseconds. */
+  gapAtMs = -Infinity;
+  /** Whether no quorum was allowed or available for the last read. */
+  isWeaklyRead = false;
+  /** A record that a read has found after this edge, which proves that more rows follow. */
+  next: { readonly edge: Edge; readonly id: string; readonly readAt: number } | undefined;
   /** The time since which the list's feed has missed nothing, or Infinity while there is no feed. */
   liveAt = Infinity;
   /** The number of rows that the application has asked for. */
@@ -99,15 +105,19 @@ export class ListState<Value> {
     return this.edge?.hasMore === false && origin === undefined && limit === undefined && !offset;
   }
 
-  /** When a majority can be expected to have the change that last outdated the list, in Unix milliseconds. */
+  /**
+   * When any gateway can be expected to return the change that last outdated the list, in Unix milliseconds. A quorum has
+   * an event's change already, but another gateway's rules may notice the cause of a gap later.
+   */
   get settledAtMs(): number {
+    const atMs = this.isWeaklyRead ? this.outdatedAtMs : this.gapAtMs;
     // The clock may have been set back.
-    return this.outdatedAtMs > Date.now() ? -Infinity : this.outdatedAtMs + settleMs;
+    return atMs > Date.now() ? -Infinity : atMs + settleMs;
   }
 
-  /** Whether the last read may lack the change that last outdated the list. */
-  get mayLackChange(): boolean {
-    return this.outdatedAt > this.readAt || this.settledAtMs > this.readAtMs;
+  /** Whether `next` keeps `hasMore` exact. A window loads one more row instead. */
+  get needsNext(): boolean {
+    return this.spec.isWindow && this.isPaged && !this.spec.dependsOn && !!this.details.hasMore;
   }
 
   /** Whether the list shows at most `size` rows. */

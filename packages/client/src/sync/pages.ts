@@ -79,6 +79,8 @@ export function applyReread<Value>(
   const last = rows[Math.max(keptRows, minRows) - 1];
   if (last?.cursor === undefined || last === rows.at(-1)) list.edge = edgeAfter(page);
   else list.edge = { position: last.position, cursor: last.cursor, hasMore: true };
+  const next = rows.find(({ position }) => !list.contains(position));
+  list.next = next && { edge: list.edge, id: next.id, readAt: page.startedAt };
   list.readAt = page.startedAt;
   list.members.clear();
   finish(data, list, page, (position) => list.contains(position));

@@ -67,12 +67,42 @@ export class Rereads<Value> {
     if (dueAtMs < Infinity) this.#deps.schedule(dueAtMs);
     if (list.isLive && this.#missingRows(list) > 0)
       ignore(this.#runOnList(list, () => this.#fill(list)));
+    else if (list.liveAt < Infinity && this.#lacksNext(list))
+      ignore(this.#runOnList(list, () => this.#readNext(list)));
     if (list.liveAt < Infinity) this.#doubtLateRows(list);
   }
 
+  #lacksNext(list: ListState<Value>): boolean {
+    const { edge, next } = list;
+    if (!list.needsNext || !edge?.hasMore || edge.cursor === undefined) return false;
+    if (next?.edge !== edge) return true;
+    const changedAt = this.#deps.data.peek(list.collection, next.id)?.changedAt ?? 0;
+    return (
+      Math.max(changedAt, list.departures.get(next.id) ?? 0) > next.readAt &&
+      !this.#follows(list, next.id)
+    );
+  }
+
+  #follows(list: ListState<Value>, id: string): boolean {
+    const record = this.#deps.data.record(list.collection, id);
+    const position = list.positionOf(record.value);
+    return !!position && !list.contains(position) && list.contradiction(record) === undefined;
+  }
+
+  /** Finds out whether a row still follows a paged list, without showing that row. */
+  async #readNext(list: ListState<Value>): Promise<void> {
+    const { data, source } = this.#deps;
+    const { edge, spec } = list;
+    const page = await source.readPage(list, continuing(spec, edge?.cursor, 1));
+    if (!edge || list.edge !== edge) return;
+    const [row] = page.rows;
+    if (row) list.next = { edge, id: row.id, readAt: page.startedAt };
+    else applyNextPage(data, list, page);
+  }
+
   /**
-   * Returns when to reread a list that only a gateway can compute, and starts a round if that is now. A majority may lack
-   * a change that a feed has just reported, so the read after an event is repeated once.
+   * Returns when to reread a list that only a gateway can compute, and starts a round if that is now. A read before
+   * `settledAtMs` is repeated once.
    */
   #joinRound(list: ListState<Value>, otherwiseAtMs: number, nowMs: number): number {
     const { isLive, collection, outdatedAt, settledAtMs, readAt, readAtMs } = list;
@@ -348,7 +378,11 @@ export function lacksQuorum(error: unknown): boolean {
  * A list that had reached its end is read as far as its last row. No shown row drops out, and rows that were appended
  * meanwhile, however many, wait for the next page.
  */
-function isEnough<Value>(list: ListState<Value>, all: Page, lastLoaded: Row | undefined): boolean {
+export function isEnough<Value>(
+  list: ListState<Value>,
+  all: Page,
+  lastLoaded: Row | undefined,
+): boolean {
   if (all.rows.length < list.minRows) return false;
   if (list.isWindow) return true;
   if (list.edge?.hasMore !== false) return list.isCoveredBy(edgeAfter(all));

@@ -4,19 +4,23 @@ import type { ListSpec, Page, Selection } from './list-spec.ts';
 import type { ListState } from './list-state.ts';
 import type { RecordState } from './record-state.ts';
 
-/** The records that one subscription covers: a selection, one record, or else the whole collection. */
+/** The records that one subscription covers: a selection, or one record. */
 export interface Target<Value> {
   readonly collection: string;
   readonly selection?: Selection<Value>;
   readonly id?: string;
 }
 
+export type Follower<Value> = RecordState<Value> | ListState<Value>;
+
 export type FeedEvent =
   | { readonly type: 'bookmark' | 'gap' }
   /** Changes are delayed until the next bookmark. None is lost, so nothing has to be read. */
   | { readonly type: 'stalled'; readonly error: Error }
+  /** The source asks for a new subscription, in order to combine it with others. */
+  | { readonly type: 'restart' }
   | { readonly type: 'changed'; readonly id: string }
-  /** The record was deleted, and the source has passed that on. */
+  /** A record was deleted and the source has passed that on, or the event names no record. */
   | { readonly type: 'deleted' }
   /** The subscription no longer selects the record. The event has no revision, and gives no reason. */
   | { readonly type: 'left'; readonly id: string };
@@ -34,18 +38,21 @@ export interface ValueType<Value> {
 
 /** Talks to a gateway. Each method passes the records that it receives to `SyncData` before it resolves or emits. */
 export interface Source<Value> {
-  /** Whether reads that start together share requests. The engine then starts them together where it can. */
-  readonly batchesReads: boolean;
+  /** Whether a feed's start brings the state of its followers. The engine then waits for that before it refines a list. */
+  readonly readsAtStart: boolean;
+  /** How long and up to how many feeds stay open after their last follower, in case the user returns to its page. */
+  readonly linger?: { readonly ms: number; readonly maxFeeds: number };
   /** Reads records at a quorum. */
   readRecords(collection: string, records: readonly RecordState<Value>[]): Promise<void>;
   /** Reads the page of `list` that `spec` describes. */
   readPage(list: ListState<Value>, spec: ListSpec<Value>): Promise<Page>;
   /** Fails with CombinedGraphQLErrors if a gateway refuses or ends the subscription. */
-  subscribe(target: Target<Value>): Observable<FeedEvent>;
-  /** Returns a wider selection for each of these that can share a subscription with others. */
-  share?(selections: readonly Selection<Value>[]): ReadonlyMap<Selection<Value>, Selection<Value>>;
-  /** Changes when a collection's open subscriptions must be replaced. */
-  signatureOf(collection: string): string;
+  subscribe(
+    target: Target<Value>,
+    followers: () => readonly Follower<Value>[],
+  ): Observable<FeedEvent>;
+  /** Changes when the subscription of these followers must be replaced. */
+  signatureOf(collection: string, followers: readonly Follower<Value>[]): string;
   /** Returns whether an error means that the user must no longer see the rows of a list. */
   isDenied(error: unknown): boolean;
 }

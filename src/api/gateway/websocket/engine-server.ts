@@ -9,12 +9,8 @@ import {
   tooManyOperationsError,
   type Connection,
 } from './operation.ts';
-import {
-  prepareOperation,
-  type OperationDeps,
-  type Prepared,
-  type PreparedOperation,
-} from './prepare-operation.ts';
+import { prepareOperation, type OperationDeps } from './prepare-operation.ts';
+import type { Prepared, PreparedOperation } from './prepared.ts';
 
 export interface SocketDeps extends OperationDeps {
   readonly authenticator: Authenticator;

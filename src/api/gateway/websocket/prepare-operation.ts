@@ -9,7 +9,7 @@ import type { SubscribePayload } from 'graphql-ws';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { derive } from '../../graphql/derived/derive.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
-import type { Api, Engine, Selection } from '../../graphql/engine.ts';
+import type { Engine, Selection } from '../../graphql/engine.ts';
 import { memberAt, rootSource } from '../../../base/json/source.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
 import { createResultStream } from '../../graphql/execution/result-stream.ts';
@@ -29,6 +29,8 @@ import { withLateErrors } from '../yoga/late-errors.ts';
 import { deriveParams, type TenantSchemas } from '../yoga/tenant-schemas.ts';
 import type { QuorateYoga } from '../yoga/yoga.ts';
 import { getConnectionParam, getString, type Connection } from './operation.ts';
+import { prepareFollow } from './prepare-follow.ts';
+import type { Message, Prepared, PreparedOperation } from './prepared.ts';
 
 export interface OperationDeps {
   readonly engine: Engine;
@@ -39,24 +41,8 @@ export interface OperationDeps {
   readonly extensions?: unknown;
 }
 
-/** A valid operation. Its methods never reject. */
-export interface PreparedOperation {
-  readonly document: DocumentNode;
-  execute(): Promise<ExecutionResult>;
-  subscribe(): Promise<ExecutionResult | AsyncIterable<ExecutionResult>>;
-}
-
-export type Prepared = PreparedOperation | { readonly errors: readonly GraphQLError[] };
-
 /** The memory of a waiting operation, apart from its text. */
 const waitingBytes = 1_024;
-
-interface Message {
-  readonly source: AdmittedSource;
-  readonly payload: SubscribePayload;
-  readonly options: RequestOptions;
-  readonly api: Api;
-}
 
 /**
  * Parses and validates the operation of a `subscribe` message. Returns validation errors; throws admission and parse
@@ -87,10 +73,15 @@ export function prepareOperation(
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),
   };
   const api = apiAt(pathOf(request.url), deps.yoga.graphqlEndpoint);
-  const prepare = () =>
+  const prepareOne = (one: Message) =>
     deps.extensions
-      ? prepareInYoga({ source, payload, options, api }, { connectionParams, req: request }, deps)
-      : prepareInEngine({ source, payload, options, api }, deps);
+      ? prepareInYoga(one, { connectionParams, req: request }, deps)
+      : prepareInEngine(one, deps);
+  const follow = options.preferences.quorate?.follow;
+  const prepare = () =>
+    follow
+      ? prepareFollow({ source, payload, options, api }, follow, { ...deps, prepareOne })
+      : prepareOne({ source, payload, options, api });
   const turn = waitToParse(deps.engine, source, options);
   const prepared = turn ? turn.then(prepare) : prepare();
   return prepared instanceof Promise

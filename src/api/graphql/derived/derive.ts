@@ -1,10 +1,11 @@
 import { getOperationAST } from 'graphql';
 import type { Operation } from '../dispatch.ts';
+import { readParts } from '../parts/requests.ts';
 import type { Step } from './step.ts';
 import { withWholeRecords } from './whole-records.ts';
 
 /** Each step gets the result of the one before. */
-const steps: readonly Step[] = [withWholeRecords];
+const steps: readonly Step[] = [readParts, withWholeRecords];
 
 /**
  * Replaces an admitted document with the one that `extensions.quorate` asks for. Transports call it before they validate

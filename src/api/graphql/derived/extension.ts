@@ -1,6 +1,7 @@
 import type { ExecutionResult } from 'graphql';
 import { badInput } from '../../../base/errors.ts';
 import { withExtension } from '../execution/plain-result.ts';
+import { parseFollow, parseRead } from '../parts/part.ts';
 import { invalidMember } from './invalid-member.ts';
 import { parseCatalog, parseMeta, parseResume } from './members.ts';
 import { parsePending } from './pending.ts';
@@ -8,6 +9,8 @@ import { parsePending } from './pending.ts';
 /** Each parser gets a member of `extensions.quorate` that is present, and throws `invalidMember` for a bad one. */
 const parsers = {
   pending: parsePending,
+  read: parseRead,
+  follow: parseFollow,
   records(value: unknown): boolean {
     if (typeof value !== 'boolean') throw invalidMember('records', 'a boolean');
     return value;

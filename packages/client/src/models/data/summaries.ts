@@ -87,10 +87,6 @@ export class Summaries {
     this.#track(list);
   }
 
-  selectionsOf(list: ModelList): string {
-    return printSelections(this.#stateOf(list).fields) || 'totalCount';
-  }
-
   /** Returns the IDs that a request names, by keyspace. `lists` are those that it reads again. */
   pending(lists: readonly ModelList[] = []): Record<string, string[]> {
     const { catalog, edits } = this.#deps;
@@ -286,6 +282,7 @@ export class Summaries {
   #track(summary: ModelList): void {
     const { edits } = this.#deps;
     const { basis, rows, isAhead, readAt, receivedAt } = this.#stateOf(summary);
+    this.#dropRefused(summary);
     // A write from a stored outbox may have been applied before the read.
     for (const record of edits.records(summary.collection))
       if (this.#trackEdited(summary, record) && edits.isSent(record) && summary.edge)
@@ -304,6 +301,14 @@ export class Summaries {
         )
           basis.set(record, null);
       }
+  }
+
+  /** A creation may have been refused because its record exists, which the count must then include. */
+  #dropRefused(summary: ModelList): void {
+    const { basis } = this.#stateOf(summary);
+    for (const record of basis.keys())
+      if (record.value === undefined && !this.#deps.edits.hasEdits(record) && basis.delete(record))
+        this.#reread(summary);
   }
 
   /** Returns whether it has added the record. An update or a deletion does not say what an unread record was. */

@@ -1,13 +1,13 @@
 import type { Details } from '../../sync/list-state.ts';
 import type { RecordState } from '../../sync/record-state.ts';
-import type { Demand } from '../../sync/source.ts';
+import type { Demand, Follower } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Watch } from '../cache/watches.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { summaryFields } from '../data/summary-fields.ts';
 import { findRoundedLiteral } from '../documents/rounded-literals.ts';
 import { lacksOperand, named, type Selected } from '../documents/selections.ts';
-import type { ModelCatalog, Model, Values } from '../schema/catalog.ts';
+import { membersOf, type ModelCatalog, type Model, type Values } from '../schema/catalog.ts';
 import {
   relatedListOf,
   rootListOf,
@@ -16,6 +16,9 @@ import {
   type ListSpec,
   type ModelList,
 } from '../schema/list-spec.ts';
+import { selectsRows, type Site } from './parts.ts';
+
+type WatchedSite = Site & { readonly watch: Watch };
 
 export interface DemandDeps {
   readonly data: SyncData<Values>;
@@ -36,6 +39,7 @@ export class ModelDemand implements Demand<Values> {
   readonly summaryFields = new Map<ModelList, readonly Selected[]>();
   /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
   readonly levels = new Map<ModelList | string, Set<unknown>>();
+  readonly #sites = new Map<Follower<Values>, WatchedSite[]>();
   readonly #data: SyncData<Values>;
   readonly #catalog: ModelCatalog;
   readonly #edits: PendingEdits;
@@ -48,23 +52,29 @@ export class ModelDemand implements Demand<Values> {
     this.#provisional = provisional;
   }
 
+  /** Returns the fields that show a list or get a record. Queries that have loaded come first, since others may be invalid. */
+  sitesOf(follower: Follower<Values>): WatchedSite[] {
+    const rank = ({ watch }: WatchedSite) => (watch.isEstablished ? 0 : 1) + (watch.query ? 0 : 2);
+    return (this.#sites.get(follower) ?? []).sort((a, b) => rank(a) - rank(b));
+  }
+
   add(watch: Watch, isLive: boolean): void {
-    const walk: Walk = { watch, isLive, isComplete: true, isNested: false, level: undefined };
+    const request = { query: watch.options.query, variables: membersOf(watch.options.variables) };
+    const shared = { watch, request, isLive, progress: { isComplete: true } };
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
     if (findRoundedLiteral(this.#catalog, watch.options.query)) return;
-    for (const { name, args, fields, unsupplied } of watch.fields) {
+    for (const { key, name, args, fields, unsupplied } of watch.fields) {
       const root = this.#catalog.root('query', name);
       if (!root) continue;
-      walk.isNested = false;
-      walk.level = args['consistency'] ?? watch.level;
+      const walk = { ...shared, path: [key], level: args['consistency'] ?? watch.level };
       const spec = rootListOf(root, args);
       if (spec && lacksOperand(spec, unsupplied)) continue;
       if (spec?.isLookup) this.#addRows(walk, this.#addList(walk, spec, {}), fields);
       else if (spec) this.#addConnection(walk, spec, fields);
       else if (root.kind === 'get') this.#addGet(walk, root.model, args['id'], fields);
     }
-    watch.isEstablished ||= walk.isComplete;
+    watch.isEstablished ||= shared.progress.isComplete;
   }
 
   #addFragment(key: string): void {
@@ -78,12 +88,13 @@ export class ModelDemand implements Demand<Values> {
     const data = this.#data;
     const record = data.record(model.name, String(id));
     this.#noteLevel(model.name, walk);
+    this.#noteSite(record, { ...walk, id: record.id });
     if (walk.isLive && !this.#edits.isDraft(model.name, record.id)) this.liveRecords.add(record);
     if (data.view(record) === undefined && !this.#provisional.has(record)) {
       if (isPatched(walk)) {
         this.#provisional.add(record);
         data.recordChanged(record);
-      } else walk.isComplete = false;
+      } else walk.progress.isComplete = false;
     }
     // A query that is not live reads a new relation once.
     if (this.#provisional.has(record) && record.doubtedAt === 0) data.doubt(record);
@@ -93,13 +104,17 @@ export class ModelDemand implements Demand<Values> {
   #addConnection(walk: Walk, spec: ListSpec, fields: readonly Selected[]): void {
     const summary = fields.filter(({ name }) => summaryFields.includes(name));
     if (summary.length > 0) {
-      const list = this.#addList(walk, summarySpecOf(spec), {});
+      const list = this.#addList({ ...walk, summary }, summarySpecOf(spec), {});
       this.summaryFields.set(list, [...(this.summaryFields.get(list) ?? []), ...summary]);
-      if (!fields.some(({ name }) => ['nodes', 'edges', 'pageInfo'].includes(name))) return;
     }
-    const inEdges = named(fields, 'edges').flatMap((edges) => named(edges.fields, 'node'));
-    const rowFields = [...named(fields, 'nodes'), ...inEdges].flatMap((node) => node.fields);
-    this.#addRows(walk, this.#addList(walk, spec, detailsOf(fields)), rowFields);
+    if (!selectsRows(fields)) return;
+    const list = this.#addList(walk, spec, detailsOf(fields));
+    const below = (...keys: string[]) => ({ ...walk, path: [...walk.path, ...keys] });
+    this.#addRows(walk, list, []);
+    for (const nodes of named(fields, 'nodes')) this.#addRows(below(nodes.key), list, nodes.fields);
+    for (const edges of named(fields, 'edges'))
+      for (const node of named(edges.fields, 'node'))
+        this.#addRows(below(edges.key, node.key), list, node.fields);
   }
 
   #addList(walk: Walk, spec: ListSpec, details: Details): ModelList {
@@ -107,6 +122,7 @@ export class ModelDemand implements Demand<Values> {
     const list = data.list(spec);
     list.details = { ...(this.lists.has(list) && list.details), ...details };
     this.lists.add(list);
+    this.#noteSite(list, walk);
     this.watchesOf.set(list, (this.watchesOf.get(list) ?? new Set<Watch>()).add(walk.watch));
     for (const owner of [list, spec.selection.model.name]) this.#noteLevel(owner, walk);
     // A gateway has no children for a draft, and a rule that looks the parent up would deny the read.
@@ -116,7 +132,7 @@ export class ModelDemand implements Demand<Values> {
       list.isProvisional = true;
       data.listChanged(list);
     }
-    walk.isComplete &&= list.isShown;
+    walk.progress.isComplete &&= list.isShown;
     if (list.isProvisional && !list.edge && !isOfDraft) list.neededAt ||= data.tick();
     return list;
   }
@@ -136,21 +152,25 @@ export class ModelDemand implements Demand<Values> {
     this.records.add(record);
     const view = this.#data.view(record);
     if (!view) return;
-    const { level } = walk;
-    for (const { name, args, fields: inner, unsupplied } of fields) {
+    for (const { key, name, args, fields: inner, unsupplied } of fields) {
       const relation = model.relations.find((other) => other.name === name);
       const target = relation && this.#catalog.model(relation.model);
       if (!target) continue;
-      walk.isNested = true;
-      walk.level = args['consistency'] ?? level;
+      const level = args['consistency'] ?? walk.level;
+      const nested = { ...walk, path: [...walk.path, key], id: record.id, level };
       if (relation.kind === 'belongsTo')
-        for (const id of [view[relation.field]].flat()) this.#addGet(walk, target, id, inner);
+        for (const id of [view[relation.field]].flat()) this.#addGet(nested, target, id, inner);
       else {
         const spec = relatedListOf(this.#catalog, relation, record.id, args);
-        if (spec && !lacksOperand(spec, unsupplied)) this.#addConnection(walk, spec, inner);
+        if (spec && !lacksOperand(spec, unsupplied)) this.#addConnection(nested, spec, inner);
       }
     }
-    walk.level = level;
+  }
+
+  #noteSite(follower: Follower<Values>, site: WatchedSite): void {
+    const sites = this.#sites.get(follower) ?? [];
+    sites.push(site);
+    this.#sites.set(follower, sites);
   }
 
   #noteLevel(owner: ModelList | string, { level }: Walk): void {
@@ -158,12 +178,10 @@ export class ModelDemand implements Demand<Values> {
   }
 }
 
-interface Walk {
-  readonly watch: Watch;
+interface Walk extends WatchedSite {
   readonly isLive: boolean;
-  isComplete: boolean;
-  isNested: boolean;
-  level: unknown;
+  readonly level: unknown;
+  readonly progress: { isComplete: boolean };
 }
 
 /** Returns the paging details that a connection selects. */
@@ -179,6 +197,6 @@ function detailsOf(fields: readonly Selected[]): Details {
 }
 
 /** Returns whether to show a missing relation as empty while it loads. Otherwise Apollo would refetch the query. */
-function isPatched({ watch, isNested }: Walk): boolean {
-  return isNested && watch.isEstablished;
+function isPatched({ watch, path }: Walk): boolean {
+  return path.length > 1 && watch.isEstablished;
 }

@@ -1,93 +1,68 @@
-import { Observable } from '@apollo/client';
+import type { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { isDenied, isZeroRevision } from '../../access.ts';
+import { isDenied } from '../../access.ts';
 import { asError, hasCode, isUnauthenticated } from '../../errors.ts';
-import { quorumCovering, type RereadLevel } from '../../links/named-level.ts';
+import { extensionOf } from '../../links/extension.ts';
+import type { RereadLevel } from '../../links/named-level.ts';
 import { isTransientWriteError } from '../../links/retry-policy.ts';
 import { withResolvers } from '../../sync/queue.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import { lacksQuorum, readAtQuorum } from '../../sync/rereads.ts';
-import type { ListSpec, Page, Selection } from '../../sync/list-spec.ts';
-import type { FeedEvent, Source, Target } from '../../sync/source.ts';
-import type { SyncData } from '../../sync/sync-data.ts';
-import type { Transport } from '../../sync/transport.ts';
-import type { CatalogSource } from '../catalog-source.ts';
+import type { ListSpec, Page } from '../../sync/list-spec.ts';
+import type { FeedEvent, Follower, Source, Target } from '../../sync/source.ts';
 import type { AcceptOptions, Response } from '../data/response-reader.ts';
-import type { Summaries } from '../data/summaries.ts';
-import type { WholeRecords } from '../documents/whole-records.ts';
-import {
-  feedRequest,
-  pageFragment,
-  pagesRequest,
-  recordsRequest,
-  rowFragments,
-} from '../documents/requests.ts';
-import type { Request } from '../documents/selections.ts';
+import { named } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import {
-  generatedName,
-  membersOf,
-  modelType,
-  type ModelCatalog,
-  type Model,
-  type Values,
-} from '../schema/catalog.ts';
-import type { ListSelection, ListSpec as ModelListSpec, ModelList } from '../schema/list-spec.ts';
-import { shareFeeds } from './shared-feeds.ts';
-
-/** The parts of a user's typed data that the source needs. */
-export interface ModelHost {
-  readonly data: SyncData<Values>;
-  readonly transport: Transport;
-  readonly catalog: ModelCatalog;
-  readonly source: CatalogSource;
-  readonly selections: WholeRecords;
-  readonly summaries: Summaries;
-  readonly noteVersion: (version: number) => void;
-  extend(request: Request): Request;
-  accept(request: Request, response: Response, options: AcceptOptions): unknown;
-  levelsOf(owner: ModelList | string): unknown[];
-}
+import type { Values } from '../schema/catalog.ts';
+import type { ListSpec as ModelListSpec, ModelList } from '../schema/list-spec.ts';
+import type { ModelHost } from './model-host.ts';
+import { distinctSites, requestFor, rereadLevel, unsupportedError, type Part } from './parts.ts';
+import { QueryFeeds } from './query-feeds.ts';
 
 /** A page that the engine waits for. */
-interface PageRead extends ReturnType<typeof withResolvers<Page>> {
+interface PageRead extends Part, ReturnType<typeof withResolvers<Page>> {
   readonly list: ModelList;
   readonly spec: ModelListSpec;
   readonly level: RereadLevel;
-  /** The fields to select, if the list is a summary. */
-  readonly summary: string | undefined;
+  readonly onResponse?: () => Promise<unknown>;
 }
 
-type PageHandlers = Pick<AcceptOptions, 'listOf' | 'onPage'>;
+type PageHandlers = Pick<AcceptOptions, 'listOf' | 'onPage'> & {
+  /** Delays taking in the response. */
+  readonly onResponse?: (() => Promise<unknown>) | undefined;
+};
 
-/** These three keep a document within a gateway's default limits of 1,000 tokens and a cost of 5,000. */
+/** These three keep a request within a gateway's default limit on cost. */
 const maxRecordsPerRead = 20;
 const maxPagesPerRead = 30;
 const maxRowsPerRead = 1_000;
 /** Leaves most of the client's concurrent operations to the application. */
 const maxConcurrentReads = 8;
+const lingerMs = 30_000;
 
 /** These errors concern one record or list, and reading again would not help. */
 const finalCodes: readonly unknown[] = ['FORBIDDEN', 'INVALID_RECORD', 'BAD_USER_INPUT'];
 
-/** Reads and follows records for the engine, through the generated fields. Pages that are due together share requests. */
+/** Reads and follows records for the engine, as parts of the application's queries. Pages that are due together share requests. */
 export class ModelSource implements Source<Values> {
-  readonly batchesReads = true;
+  readonly readsAtStart = true;
+  readonly linger;
+  readonly feeds: QueryFeeds;
   readonly #models: ModelHost;
   #waiting: PageRead[] = [];
   #batchesInFlight = 0;
 
-  constructor(models: ModelHost) {
+  constructor(models: ModelHost, maxSubscriptions: number) {
     this.#models = models;
+    this.linger = { ms: lingerMs, maxFeeds: maxSubscriptions };
+    this.feeds = new QueryFeeds(models, maxSubscriptions);
   }
 
-  signatureOf(name: string): string {
-    const model = this.#models.catalog.model(name);
-    return model ? this.#models.selections.signatureOf(model) : '';
-  }
-
-  share(selections: readonly Selection<Values>[]): Map<Selection<Values>, Selection<Values>> {
-    return shareFeeds(selections as readonly ListSelection[]);
+  signatureOf(name: string, followers: readonly Follower<Values>[]): string {
+    const { catalog, selections } = this.#models;
+    const model = catalog.model(name);
+    if (!model) return '';
+    return selections.signatureOf(model) + JSON.stringify(this.feeds.optionsOf(model, followers));
   }
 
   isDenied(error: unknown): boolean {
@@ -102,51 +77,63 @@ export class ModelSource implements Source<Values> {
       for (const record of records) data.forget(record);
       return;
     }
+    const site = this.#models.siteOf(name);
+    if (!site) throw new Error(`No query selects records of ${name}, so they cannot be read.`);
     const quorum = rereadLevel(model, this.#models.levelsOf(name));
     for (let start = 0; start < records.length; start += maxRecordsPerRead) {
       const batch = records.slice(start, start + maxRecordsPerRead);
-      const ids = batch.map(({ id }) => id);
+      const parts = batch.map(({ id }) => ({ ...site, model, id }));
       const startedAt = data.tick();
-      const requestAt = (level?: string) => this.#models.extend(recordsRequest(model, ids, level));
-      const { errors = [] } = await this.#readAtQuorum(quorum, requestAt, {});
+      const { errors = [] } = await this.#readAtQuorum(quorum, parts, {});
       // A record that does not fit its model fails again until it is rewritten, which a feed reports.
       for (const { path } of errors) {
-        const record = batch[Number(String(path?.[0]).replace('record', ''))];
+        const record = batch[Number(String(path?.[0]).slice(1))];
         if (record) data.remove(record, { kind: 'quorum', startedAt });
       }
     }
   }
 
-  readPage(list: ModelList, pageSpec: ListSpec<Values>): Promise<Page> {
+  async readPage(list: ModelList, pageSpec: ListSpec<Values>): Promise<Page> {
     const spec = pageSpec as ModelListSpec;
-    const level = rereadLevel(spec.selection.model, this.#models.levelsOf(list));
-    const summary = spec.isSummary && this.#models.summaries.selectionsOf(list);
-    const read = { list, spec, level, summary, ...withResolvers<Page>() };
-    if (this.#waiting.push(read) === 1) queueMicrotask(() => this.#sendBatches());
-    return read.outcome;
+    const { model } = spec.selection;
+    const level = rereadLevel(model, this.#models.levelsOf(list));
+    const reads = distinctSites(this.#models.demand.sitesOf(list)).map((site): PageRead => ({
+      ...site,
+      model,
+      list,
+      spec,
+      level,
+      ...withResolvers<Page>(),
+    }));
+    if (reads.length > 1 && reads.some(({ summary = [] }) => named(summary, 'groups').length > 0))
+      this.#readTogether(reads);
+    else if (this.#waiting.push(...reads) === reads.length)
+      queueMicrotask(() => this.#sendBatches());
+    const reading = reads.map(({ outcome }) => outcome);
+    const [oldest] = (await Promise.all(reading)).sort((a, b) => a.startedAt - b.startedAt);
+    if (!oldest) throw new Error('The list is no longer watched.');
+    return oldest;
   }
 
-  /** Restarts after a disconnect instead of resuming from a cursor: no event would report access that was lost meanwhile. */
-  subscribe({ collection, selection, id }: Target<Values>): Observable<FeedEvent> {
-    const models = this.#models;
-    const model = models.catalog.model(collection);
-    if (!model) return new Observable();
-    const target = (selection as ListSelection | undefined) ?? id;
-    const request = models.extend(feedRequest(model, target));
-    const context = { quorateRestart: false, quorateExtension: request.extension };
-    return new Observable((observer) =>
-      models.transport.observe(request.query, request.variables, context).subscribe({
-        next(result): void {
-          const response = result as Response;
-          const [event] = Object.values(membersOf(response.data));
-          if (!event) return observer.error(errorsOf(response));
-          models.accept(request, response, { kind: 'event', startedAt: models.data.tick() });
-          observer.next(feedEventOf(model, membersOf(event)));
-        },
-        error: (error: unknown) => observer.error(error),
-        complete: () => observer.complete(),
-      }),
-    );
+  subscribe(
+    target: Target<Values>,
+    followers: () => readonly Follower<Values>[],
+  ): Observable<FeedEvent> {
+    return this.feeds.subscribe(target, followers);
+  }
+
+  /** Takes in the responses together. A new group would otherwise lack one query's fields, and Apollo would refetch that. */
+  #readTogether(reads: readonly PageRead[]): void {
+    const arrivals: Promise<unknown>[] = reads.map((read) => {
+      const { outcome, resolve } = withResolvers<unknown>();
+      const onResponse = () => {
+        resolve(undefined);
+        return all;
+      };
+      void this.#readBatch([{ ...read, onResponse }]).then(resolve);
+      return outcome;
+    });
+    const all = Promise.all(arrivals);
   }
 
   #sendBatches(): void {
@@ -171,7 +158,7 @@ export class ModelSource implements Source<Values> {
     const errors = CombinedGraphQLErrors.is(failure) ? failure.errors : [];
     const isShared = !errors[0] || isTransientWriteError(failure) || isUnauthenticated(failure);
     const others = [...unread].filter((read) => {
-      const own = errors.filter(({ path }) => path?.[0] === `page${batch.indexOf(read)}`);
+      const own = errors.filter(({ path }) => path?.[0] === `p${batch.indexOf(read)}`);
       // The lists of a request share its limit on examined records.
       const mayPassAlone = own.length === 0 || hasCode(failure, 'LIMIT_EXCEEDED');
       if (mayPassAlone && batch.length > 1 && !isShared) return true;
@@ -185,21 +172,12 @@ export class ModelSource implements Source<Values> {
   }
 
   async #readPages(batch: readonly PageRead[], onPage: (read: PageRead, page: Page) => void) {
-    const [{ level, spec, summary }] = batch as [PageRead];
-    const specs = batch.map((read) => read.spec);
-    const model = this.#models.catalog.model(spec.selection.collection) ?? spec.selection.model;
-    const fragments = summary ? pageFragment(model, summary) : rowFragments(model);
+    const [{ level, onResponse }] = batch as [PageRead];
     const pages = new Map<PageRead, Page>();
     let current: PageRead | undefined;
-    const requestAt = (at?: string): Request =>
-      this.#models.extend({
-        ...pagesRequest(specs, fragments, at),
-        ...(summary && {
-          extension: { pending: this.#models.summaries.pending(batch.map(({ list }) => list)) },
-        }),
-      });
-    const response = await this.#readAtQuorum(level, requestAt, {
-      listOf: (_, key) => (current = batch[Number(key.replace('page', ''))] as PageRead).list,
+    const response = await this.#readAtQuorum(level, batch, {
+      onResponse,
+      listOf: (_, key) => (current = batch[Number(key.slice(1))] as PageRead).list,
       onPage: (_, page) => current && pages.set(current, page),
     });
     for (const [read, page] of pages) onPage(read, page);
@@ -209,27 +187,37 @@ export class ModelSource implements Source<Values> {
   /** Without a majority, it shows the records that the default level returns and then throws, so that it is repeated. */
   async #readAtQuorum(
     quorum: RereadLevel,
-    requestAt: (level?: string) => Request,
+    parts: readonly Part[],
     handlers: PageHandlers,
   ): Promise<Response> {
+    const partsAt = (level?: RereadLevel) => parts.map((part) => ({ ...part, level }));
     try {
-      return await readAtQuorum(quorum, (level) =>
-        this.#read(requestAt(level), 'quorum', handlers),
-      );
+      return await readAtQuorum(quorum, (level) => this.#read(partsAt(level), 'quorum', handlers));
     } catch (error) {
       if (lacksQuorum(error))
-        await this.#read(requestAt(), 'read', { ...handlers, onPage: () => undefined });
+        await this.#read(partsAt(), 'read', { ...handlers, onPage: () => undefined });
       throw error;
     }
   }
 
   /** Throws unless all errors of the response are final. */
-  async #read(request: Request, kind: 'read' | 'quorum', handlers: PageHandlers) {
+  async #read(
+    parts: readonly (Part | PageRead)[],
+    kind: 'read' | 'quorum',
+    handlers: PageHandlers,
+  ) {
     const models = this.#models;
+    const lists = parts.flatMap((part) => ('list' in part ? part.list : []));
+    for (const list of lists) list.isWeaklyRead = parts[0]?.level === undefined;
+    const counts = lists.some(({ spec }) => spec.isSummary) && {
+      pending: models.summaries.pending(lists),
+    };
+    const request = models.extend(requestFor(parts, (read) => ({ read, ...counts })));
     const startedAt = models.data.tick();
-    const context = {};
-    const response = await exchange(models.transport, request, context);
+    const response = await exchange(models.transport, request, {});
     if (isDocumentRefused(response)) await models.source.refresh();
+    if (response.data && !extensionOf(response)) throw unsupportedError();
+    await handlers.onResponse?.();
     models.accept(request, response, { kind, startedAt, ...handlers });
     const errors = (response.errors ?? []).filter(
       ({ path, extensions }) => !path || !finalCodes.includes(extensions?.['code']),
@@ -239,48 +227,18 @@ export class ModelSource implements Source<Values> {
   }
 }
 
-/** Returns the first read, with as many others of the same field, level and selections as fit in one request. */
+/** Returns the first read, with as many others of the same document, model and level as fit in one request. */
 function firstBatchOf(reads: readonly PageRead[]): PageRead[] {
   const [first, ...others] = reads as [PageRead, ...PageRead[]];
   const batch = [first];
   let rows = first.spec.pageSize;
-  let pages = sizeOf(first.spec);
   for (const read of others) {
-    const { spec, level } = read;
-    if (spec.selection.field !== first.spec.selection.field || level !== first.level) continue;
-    if (read.summary !== first.summary) continue;
+    const { spec, level, request, model } = read;
+    if (request.query !== first.request.query || model !== first.model || level !== first.level)
+      continue;
     rows += spec.pageSize;
-    pages += sizeOf(spec);
-    if (pages > maxPagesPerRead || rows > maxRowsPerRead) break;
+    if (batch.length === maxPagesPerRead || rows > maxRowsPerRead) break;
     batch.push(read);
   }
   return batch;
-}
-
-/** Returns the tokens that a list adds to a document, relative to one without `where`, `orderBy` and `offset`. */
-function sizeOf({ selection, offset, isSummary }: ModelListSpec): number {
-  if (isSummary) return 1;
-  return (
-    1 + [selection.where, selection.orderBy, offset].filter((one) => one !== undefined).length / 4
-  );
-}
-
-function feedEventOf(model: Model, event: Values): FeedEvent {
-  const { __typename: type, id, revision } = event;
-  if (type === generatedName(model, 'FeedGap')) return { type: 'gap' };
-  if (type === modelType(model, 'Changed'))
-    return { type: 'changed', id: membersOf(event[model.names.one])['id'] as string };
-  if (type !== modelType(model, 'Left')) return { type: 'bookmark' };
-  // With a revision, the event has already removed the record.
-  const isUndated = revision === null || isZeroRevision(revision);
-  return isUndated ? { type: 'left', id: id as string } : { type: 'deleted' };
-}
-
-/** Returns the level for rereading what was read at `named`, where undefined stands for the model's default. */
-function rereadLevel({ settings }: Model, named: readonly unknown[]): RereadLevel {
-  const levels = named.length > 0 ? named : [undefined];
-  const reads = levels.map((level) => level ?? settings?.defaultReadLevel ?? 'QUORUM');
-  // Weaker reads promise no quorum, so a reread only has to see the application's writes.
-  const isLocal = settings?.defaultWriteLevel === 'LOCAL_QUORUM';
-  return quorumCovering(reads) ?? (isLocal ? 'LOCAL_QUORUM' : 'QUORUM');
 }

@@ -3,7 +3,6 @@ import { createMatcher, type Conditions, type IndexValue } from '../../sync/inde
 import type { ListState } from '../../sync/list-state.ts';
 import type { ListSpec as EngineListSpec, Locate, Selection } from '../../sync/list-spec.ts';
 import {
-  generatedName,
   listFieldOf,
   membersOf,
   nameBeside,
@@ -188,22 +187,6 @@ export function selectionOf(
     orderBy,
     models: [model.name, ...related],
   };
-}
-
-/** Returns the GraphQL type of each argument that selects or orders a list's records. */
-export function argumentTypesOf({ model, index }: ListSelection): Readonly<Record<string, string>> {
-  const { filter = `${model.name}Filter`, order = `${model.name}Order` } = model.queryNames ?? {};
-  const query = {
-    [argumentName(index, 'where')]: filter,
-    [argumentName(index, 'orderBy')]: `[${order}!]`,
-    [argumentName(index, 'offset')]: 'Int',
-  };
-  if (!index) return { ...query, prefix: 'String' };
-  const own = argumentsOf(model, index).map(({ name, type, isRange }): [string, string] => [
-    name,
-    isRange ? generatedName(model, `${type.name}Range`) : type.name,
-  ]);
-  return { ...query, ...Object.fromEntries(own) };
 }
 
 const rangeScalars = ['String', 'Int', 'Float', 'DateTime', 'Date', 'Decimal', 'BigInt'];

@@ -1,0 +1,300 @@
+/** Carries the engine's feeds over one subscription for each query. */
+import { Observable } from '@apollo/client';
+import type { DocumentNode } from 'graphql';
+import { isZeroRevision } from '../../access.ts';
+import { extensionOf } from '../../links/extension.ts';
+import { ListState } from '../../sync/list-state.ts';
+import type { FeedEvent, Follower, Target } from '../../sync/source.ts';
+import type { Response } from '../data/response-reader.ts';
+import { errorsOf, isDocumentRefused } from '../exchange.ts';
+import { generatedName, membersOf, modelType, type Model, type Values } from '../schema/catalog.ts';
+import { specOf, type ModelList } from '../schema/list-spec.ts';
+import { FeedStart, type FollowedPart } from './feed-start.ts';
+import type { ModelHost } from './model-host.ts';
+import { distinctSites, eventFieldOf, requestFor, rereadLevel, unsupportedError } from './parts.ts';
+
+type Followers = readonly Follower<Values>[];
+
+/** One attempt of one of the engine's feeds. */
+interface Listener {
+  readonly target: Target<Values>;
+  readonly followers: () => Followers;
+  readonly observer: {
+    readonly closed: boolean;
+    next(event: FeedEvent): void;
+    error(error: unknown): void;
+    complete(): void;
+  };
+  /** Whether it may still wait for its query's response. */
+  mayWait: boolean;
+}
+
+interface ListenedPart extends FollowedPart {
+  readonly listener: Listener;
+}
+
+interface Subscription {
+  readonly parts: readonly ListenedPart[];
+  readonly close: () => void;
+}
+
+/** How long a feed waits for its query's first response, which brings the nested parts. */
+const responseWaitMs = 1_000;
+/** The number of subscriptions of one document from which the small ones are merged. */
+const maxPerDocument = 4;
+/** A subscription is replaced once most of its parts, and more than this many, are no longer needed. */
+const maxUnusedParts = 8;
+/** A gateway's limits for one subscription. */
+const maxParts = 1_000;
+const maxVariableSets = 100;
+const maxPageSize = 100;
+
+export class QueryFeeds {
+  readonly #models: ModelHost;
+  readonly #maxUnshared: number;
+  readonly #waiting = new Set<Listener>();
+  readonly #open = new Set<Subscription>();
+  #isScheduled = false;
+
+  constructor(models: ModelHost, maxUnshared: number) {
+    this.#models = models;
+    this.#maxUnshared = maxUnshared;
+  }
+
+  /** Returns everything besides its target that a feed's subscription depends on. */
+  optionsOf(model: Model, followers: Followers) {
+    const lists = followers.filter((one) => one instanceof ListState);
+    const owners = lists.length > 0 ? lists : [model.name];
+    const named = owners.flatMap((owner) => this.#models.levelsOf(owner));
+    const orders = new Set(
+      lists.map(specOf).map(({ selection, isBackward }) => `${isBackward}${selection.orderedKey}`),
+    );
+    const size = Math.max(...lists.map((list) => this.#reachOf(list)));
+    const hasWindow = orders.size === 1 && size < Infinity;
+    return {
+      level: rereadLevel(model, named),
+      hasRecords: followers.some(showsRecords),
+      ...(hasWindow && { window: size, order: [...orders] }),
+    };
+  }
+
+  /** Restarts after a disconnect instead of resuming from a cursor: no event would report access that was lost meanwhile. */
+  subscribe(target: Target<Values>, followers: () => Followers): Observable<FeedEvent> {
+    return new Observable((observer) => {
+      const listener = { target, followers, observer, mayWait: true };
+      const timer = setTimeout(() => {
+        listener.mayWait = false;
+        this.wake();
+      }, responseWaitMs);
+      this.#waiting.add(listener);
+      this.#schedule();
+      return () => {
+        clearTimeout(timer);
+        this.#waiting.delete(listener);
+        this.#schedule();
+      };
+    });
+  }
+
+  /** Call it when a query may have received its response. */
+  wake(): void {
+    if (this.#waiting.size > 0) this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    queueMicrotask(() => {
+      this.#isScheduled = false;
+      this.#flush();
+    });
+  }
+
+  #flush(): void {
+    for (const { parts } of this.#open) {
+      const { length } = usedOf(parts);
+      if (parts.length - length > Math.max(length, maxUnusedParts)) restart(parts);
+    }
+    for (const [query, feeds] of this.#due()) this.#mergeSmall(query, feeds.flat().length);
+    for (const feeds of this.#due().values()) for (const parts of split(feeds)) this.#send(parts);
+    // Close last, because the socket closes with its last subscription.
+    const unused = [...this.#open].filter(({ parts }) => usedOf(parts).length === 0);
+    if (this.#waiting.size > 0 && unused.length === this.#open.size) unused.pop();
+    for (const subscription of unused) {
+      this.#open.delete(subscription);
+      subscription.close();
+    }
+  }
+
+  /** New parts take over only subscriptions that are no larger, so each part moves a logarithmic number of times. */
+  #mergeSmall(query: DocumentNode, added: number): void {
+    const others = [...this.#open]
+      .map(({ parts }) => usedOf(parts))
+      .filter(([first]) => first?.request.query === query);
+    if (others.length < maxPerDocument) return;
+    let size = added;
+    for (const parts of others.sort((a, b) => a.length - b.length)) {
+      if (parts.length > size) return;
+      size += parts.length;
+      restart(parts);
+    }
+  }
+
+  /** Returns the parts of each feed that can start now, by document. */
+  #due(): Map<DocumentNode, ListenedPart[][]> {
+    const due = new Map<DocumentNode, ListenedPart[][]>();
+    for (const listener of this.#waiting) {
+      const parts = this.#partsOf(listener);
+      const query = parts[0]?.request.query;
+      if (query) due.set(query, [...(due.get(query) ?? []), parts]);
+    }
+    return due;
+  }
+
+  /** A follower that only another document shows gets the feed's events too, but needs a read of its own. */
+  #partsOf(listener: Listener): ListenedPart[] {
+    const { demand, catalog } = this.#models;
+    const model = catalog.model(listener.target.collection);
+    const followers = listener.followers();
+    const leaders = followers.some(showsRecords) ? followers.filter(showsRecords) : followers;
+    const sites = leaders.flatMap((follower) => demand.sitesOf(follower));
+    const lead = sites.find(({ watch }) => watch.isEstablished || !listener.mayWait);
+    if (!model || !lead) return [];
+    const { level, window } = this.optionsOf(model, followers);
+    return followers.flatMap((follower) => {
+      const own = demand
+        .sitesOf(follower)
+        .filter((one) => one.request.query === lead.request.query);
+      const [site] = distinctSites(own);
+      const spec = follower instanceof ListState && this.#firstPageOf(follower);
+      return site
+        ? { ...site, model, level, window, follower, listener, ...(spec && { spec }) }
+        : [];
+    });
+  }
+
+  #firstPageOf(list: ModelList) {
+    const spec = specOf(list);
+    const maxRows = Math.max(spec.pageSize, maxPageSize) + 1;
+    const rows = this.#rowsOf(list) + Number(list.needsNext);
+    return { ...spec, pageSize: Math.min(rows, maxRows) };
+  }
+
+  #rowsOf(list: ModelList): number {
+    return Math.max(list.minRows, list.isWindow ? 0 : this.#models.data.confirmedRows(list).length);
+  }
+
+  /** Returns how many matches the list's reads can cover. A paged list leaves room to grow, so that it rarely restarts. */
+  #reachOf(list: ModelList): number {
+    const { isSummary, origin, offset = 0 } = list.spec;
+    if (isSummary || origin !== undefined) return Infinity;
+    if (list.isWindow) return offset + list.size + 1;
+    return offset + 4 ** Math.ceil(Math.log2(this.#rowsOf(list) + 1) / 2);
+  }
+
+  #send(parts: readonly ListenedPart[]): void {
+    const models = this.#models;
+    const { liveLists, liveRecords } = models.demand;
+    const start = new FeedStart(models, parts);
+    const held = [...start.held.keys()];
+    const sharesFeeds = liveLists.size + liveRecords.size > this.#maxUnshared;
+    const { query, variables, extension } = models.extend(
+      requestFor(parts, (sent) => ({ follow: { parts: sent, held, sharesFeeds } })),
+    );
+    for (const { listener } of parts) this.#waiting.delete(listener);
+    const context = { quorateRestart: false, quorateExtension: extension };
+    const subscription = models.transport.observe(query, variables, context).subscribe({
+      next: (result) => this.#onResult(parts, start, result),
+      error: (error: unknown) =>
+        listenersOf(parts).forEach(({ observer }) => observer.error(error)),
+      complete: () => listenersOf(parts).forEach(({ observer }) => observer.complete()),
+    });
+    this.#open.add({ parts, close: () => subscription.unsubscribe() });
+  }
+
+  #onResult(all: readonly ListenedPart[], start: FeedStart, result: object): void {
+    const response = result as Response;
+    const { parts: named, isStart, schemaVersion = 0 } = membersOf(extensionOf(result)) as Reply;
+    const parts = usedOf(named?.flatMap((at) => all[at] ?? []) ?? all);
+    const data = membersOf(response.data);
+    if (!named || !response.data) {
+      if (isDocumentRefused(response)) this.#models.source.refresh().catch(() => undefined);
+      const error = response.data ? unsupportedError() : errorsOf(response);
+      for (const { observer } of listenersOf(parts)) observer.error(error);
+    } else if (isStart) {
+      this.#models.noteVersion(schemaVersion);
+      for (const { observer } of listenersOf(parts)) observer.next({ type: 'bookmark' });
+      for (const [at, part] of all.entries())
+        if (`p${at}` in data && !part.listener.observer.closed) start.accept(part, data[`p${at}`]);
+    } else if (parts[0]) this.#onEvent(parts[0], listenersOf(parts), response);
+  }
+
+  #onEvent({ model, request }: ListenedPart, listeners: Set<Listener>, response: Response): void {
+    const models = this.#models;
+    const shape = { ...request, fields: [eventFieldOf(model)] };
+    models.accept(shape, response, { kind: 'event', startedAt: models.data.tick() });
+    const event = feedEventOf(model, membersOf(membersOf(response.data)['event']));
+    for (const { target, observer } of listeners)
+      if (target.id === undefined || !('id' in event) || event.id === target.id)
+        observer.next(event);
+  }
+}
+
+interface Reply {
+  /** The positions of the parts that a result concerns. */
+  readonly parts?: readonly number[];
+  readonly isStart?: boolean;
+  readonly schemaVersion?: number;
+}
+
+const showsRecords = (one: Follower<Values>) => !(one instanceof ListState && one.spec.isSummary);
+
+const usedOf = (parts: readonly ListenedPart[]) =>
+  parts.filter(({ listener }) => !listener.observer.closed);
+
+const listenersOf = (parts: readonly ListenedPart[]) =>
+  new Set(usedOf(parts).map(({ listener }) => listener));
+
+function restart(parts: readonly ListenedPart[]): void {
+  for (const { observer } of listenersOf(parts)) observer.next({ type: 'restart' });
+}
+
+/** Divides the parts of some feeds among as few subscriptions as a gateway's limits allow. */
+function split(feeds: readonly ListenedPart[][]): ListenedPart[][] {
+  const batches: ListenedPart[][] = [];
+  let sets = new Set<Values>();
+  for (const parts of feeds) {
+    const own = parts.map(({ request }) => request.variables);
+    for (const variables of own) sets.add(variables);
+    const last = batches.at(-1);
+    if (last && last.length + parts.length <= maxParts && sets.size <= maxVariableSets)
+      last.push(...parts);
+    else {
+      batches.push([...parts]);
+      sets = new Set(own);
+    }
+  }
+  return batches;
+}
+
+function feedEventOf(model: Model, event: Values): FeedEvent {
+  const { __typename: type, revision } = event;
+  if (type === generatedName(model, 'FeedGap')) return { type: 'gap' };
+  const isChanged = type === modelType(model, 'Changed');
+  if (!isChanged && type !== modelType(model, 'Left'))
+    return event['isStalled']
+      ? { type: 'stalled', error: stalledError(model) }
+      : { type: 'bookmark' };
+  const { id } = isChanged ? membersOf(event[model.names.one]) : event;
+  // The events of a summary name no record.
+  if (typeof id !== 'string') return { type: 'deleted' };
+  if (isChanged) return { type: 'changed', id };
+  // With a revision, the event has already removed the record.
+  return revision === null || isZeroRevision(revision) ? { type: 'left', id } : { type: 'deleted' };
+}
+
+function stalledError({ name }: Model): Error {
+  const message = `The gateway reaches too few replicas to deliver the changes of ${name}.`;
+  const extensions = { code: 'QUORUM_UNAVAILABLE', retryable: true };
+  return errorsOf({ errors: [{ message, extensions }] });
+}
