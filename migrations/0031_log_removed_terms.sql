@@ -3,7 +3,8 @@ lock table cells in share update exclusive mode;
 -- As in 0024, and also adds the removed terms to the write's log row, so that they are logged for older gateways too.
 -- The trigger runs at the end of the statement, which has inserted that row by then.
 --
--- An overflow term stands for values that are not listed, so every write counts as removing it.
+-- An overflow term stands for values that are not listed, so every write counts as removing it. The term '?' says that
+-- the others may come from the intent of a transaction that never committed.
 create or replace function quorate_update_index_entries() returns trigger language plpgsql as $$
 declare
   old_terms text[] collate "C" := string_to_array(old.terms, E'\x01');
@@ -33,6 +34,9 @@ begin
     end if;
   end loop;
   if removed is not null and old.digest <> new.digest then
+    if strpos(new.siblings, substr(old.intent, strpos(old.intent, ' ') + 1)) = 0 then
+      removed := array_append(removed, '?');
+    end if;
     update changes c set removed_terms = array_to_string(removed, E'\x01')
     where c.xid = pg_current_xact_id() and c.key = new.key and c.keyspace = new.keyspace and c.tenant = new.tenant;
   end if;

@@ -113,6 +113,21 @@ const entries = async (request) =>
 const count = (request) =>
   replica.countEntries({ ...keyspace, from: '', to: '~', limit: 5_000, ...request }, inTime());
 
+/** Returns the removed terms of each of the key's log rows. */
+async function removedTermsOf(key) {
+  const isOwn = (one) => one.key === key && one.storageName === keyspace.storageName;
+  if (replica !== postgres)
+    return replica.changes.filter((one) => isOwn(one.ref)).map((one) => one.removedTerms);
+  const times = { clock: systemClock, connectMs: 10_000, queryTimeoutMs: 20_000 };
+  const log = await postgresChangeSource({ ...cluster.replicas[0], ...times }).open({
+    onLost() {},
+  });
+  const { position } = await log.since(600_000);
+  const page = await log.read(position, { ranges: [{ ...keyspace, from: '' }], wanted: isOwn });
+  log.close();
+  return page.changes.map((one) => one.removedTerms);
+}
+
 describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
   beforeAll(() => {
     const options = { id: 'replica-1', incarnation: 'only-one', clock: systemClock };
@@ -135,21 +150,32 @@ describe.each(['memory', 'Postgres'])('indexes in %s', (kind) => {
       [[], [overflow]],
     ];
     await build();
-    const times = { clock: systemClock, connectMs: 10_000, queryTimeoutMs: 20_000 };
-    const log = await postgresChangeSource({ ...cluster.replicas[0], ...times }).open({
-      onLost() {},
-    });
-    const start = await log.head();
     // The other key shares the statement, and removes nothing.
     for (const [terms] of steps)
       await Promise.all([store('a', termsAt(1, ...terms)), store('b', termsAt(1, '1:a'))]);
-    const page = await log.read(start, { ranges: [{ ...keyspace, from: '' }] });
-    log.close();
-    const changes = kind === 'memory' ? replica.changes.slice(-2 * steps.length) : page.changes;
-    const removedOf = (key) =>
-      changes.filter((one) => (one.ref ?? one).key === key).map((one) => one.removedTerms);
-    expect(removedOf('a')).toEqual(steps.map(([, removed]) => removed));
-    expect(removedOf('b')).toEqual(steps.map(() => undefined));
+    expect(await removedTermsOf('a')).toEqual(steps.map(([, removed]) => removed));
+    expect(await removedTermsOf('b')).toEqual(steps.map(() => undefined));
+  });
+
+  test.each([
+    [{ transaction: 'tx1' }, ['1:a']],
+    [{}, ['1:a', '?']],
+  ])('the log marks the terms that may be those of a dropped intent: %j', async (last, removed) => {
+    const intent = { transaction: 'tx1', attemptUs: 1, gateway: 'g', startedUs: 1, deadlineMs: 1 };
+    await build();
+    for (const [members, ...terms] of [
+      [{ intent }, '1:a', '1:b'],
+      [last, '1:b'],
+    ]) {
+      const { context, siblings } = next(emptyCell, '1', {
+        actor: 'pi',
+        counter: 4_096 * counter + 1,
+      });
+      await put('a', termsAt(1, ...terms), {
+        next: { context, siblings: [{ ...siblings[0], ...members }] },
+      });
+    }
+    expect(await removedTermsOf('a')).toEqual([undefined, removed]);
   });
 
   describe('a distinct scan', () => {

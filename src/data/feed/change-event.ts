@@ -25,7 +25,7 @@ export type ChangeEvent =
       readonly key: string;
       /** Set only with `reportsSkipped`. The event then says that this state was replaced, and the key may still match. */
       readonly skipped?: Entry;
-      /** Set if the key may never have matched, because the index had only an overflow entry or a cut term for it. */
+      /** Set if the key may never have matched, because the index had only an overflow entry, a cut term or an intent's term for it. */
       readonly isUncertain?: true;
       /** The ID of the transaction whose write removed the key from the selection. */
       readonly transaction?: string;

@@ -60,8 +60,6 @@ export interface FeedSettings extends SubscriptionLimits, FollowerLimits, LiveQu
   readonly maxChars: number;
   /** The memory for the queues, snapshots and caches of all subscriptions. */
   readonly memoryBytes: number;
-  /** How long a tombstone is kept at least. */
-  readonly purgeAfterMs: number;
   /** Catch-up reads that may wait per gateway. Beyond that, a subscription ends with OVERLOADED. */
   readonly maxQueuedCatchUps: number;
 }

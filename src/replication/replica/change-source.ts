@@ -44,6 +44,9 @@ export interface ChangePosition {
   readonly window?: { readonly until: string; readonly seq: number };
 }
 
+/** Among `removedTerms`, it says that they may be those of a transaction that never committed. */
+export const droppedIntentTerm = '?';
+
 export interface Change {
   readonly tenant: string;
   readonly storageName: string;

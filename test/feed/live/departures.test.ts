@@ -1,6 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
-import { isolate, put, remove, watch, withIndex } from './support.ts';
+import { isolate, put, remove, watch, withIndex, ofAda } from './support.ts';
+import { caller } from '../simulated.ts';
+import { hold } from '../../support/intents.ts';
+import { digestOf } from '../../../src/replication/causality/cell-codec.ts';
 
 const [ada, bob, cy] = ['ada', 'bob', 'cy'].map((owner) => ({ owner }));
 const settleMs = 2_500;
@@ -93,3 +96,77 @@ test('a gap precedes an older state if the replica with the newer one is down', 
     await world.sleep(5_000);
     expect([log[0], reasons]).toEqual(['gap', [gapReasons['behind']]]);
   }, merging));
+
+test('a key that left, and was then purged, enters without its old members', () =>
+  withIndex(
+    async ({ world, here, there }) => {
+      const { storageName } = await there.store.keyspace(caller, 'k');
+      const { entries } = await watch(here, { consistency: 'QUORUM' });
+      for (const value of [ada, { ...bob, old: 1 }]) {
+        await put(here, 'a', value);
+        await world.sleep(settleMs);
+      }
+      await remove(here, 'a');
+      const { cell } = (await here.store.get(caller, { keyspace: 'k', key: 'a' }, { level: 'ALL' }))
+        .entry;
+      await world.sleep(settleMs);
+      for (const { replica } of world.servers)
+        await replica.collect({ ...caller, storageName, key: 'a' }, digestOf(cell), {
+          deadlineMs: Infinity,
+        });
+      here.feed.hub.queries.forgetReports();
+      // Another replica must mint the next version.
+      const [minter] = here.assembled.cluster.placeKey(
+        await here.store.keyspace(caller, 'k'),
+        'a',
+      ).targets;
+      isolate(world, there, minter.replica.id);
+      await world.sleep(10_000);
+      await put(there, 'a', ada, { level: 'QUORUM' });
+      await world.sleep(settleMs);
+      expect(JSON.parse(entries.get('a').entry.live[0].value)).toEqual(ada);
+    },
+    { ...merging, settings: { purgeAfterMs: 10_000 } },
+  ));
+
+test('the departure of a value that never committed is uncertain', () =>
+  withIndex(
+    async ({ world, here, there }) => {
+      await put(there, 'a', bob, { level: 'LINEARIZABLE' });
+      const { log } = await watch(here, { consistency: 'QUORUM' });
+      const keyspace = await there.store.keyspace(caller, 'k');
+      const transaction = await hold(there.assembled, keyspace, 'aborted', { a: ada });
+      await world.sleep(settleMs);
+      isolate(world, there, 'r2');
+      await transaction.finish();
+      await put(here, 'a', cy, { level: 'LINEARIZABLE' });
+      await world.sleep(settleMs);
+      expect(log).toEqual(['?a']);
+    },
+    {
+      withoutHints: true,
+      keyspace: { minimumWriteLevel: 'LINEARIZABLE' },
+      transactions: { sweepEveryMs: 0 },
+    },
+  ));
+
+test('an event that was queued behind a gap has a cursor that covers the expiry of a sibling', () =>
+  withIndex(
+    async ({ world, here }) => {
+      await put(here, 'a', ada, { ttlSeconds: 30 });
+      await put(here, 'a', bob, { overwrite: false });
+      const events = await here.feed.subscribe(caller, ofAda);
+      for (let n = 0; n < 6; n++) {
+        await put(here, `k${n}`, ada);
+        await world.sleep(100);
+      }
+      while ((await events.next()).value.__typename !== 'FeedGap');
+      const { cursor: after } = (await events.next()).value;
+      await events.return();
+      await world.sleep(40_000);
+      const { log } = await watch(here, { after });
+      await world.sleep(settleMs);
+      expect(log).toEqual(['gap']);
+    },
+    { settings: { queueEvents: 5 } },
+  ));

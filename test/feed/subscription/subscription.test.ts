@@ -94,3 +94,14 @@ test.each([
     { kind: 'left', key: 'k', skipped: first },
   ]);
 });
+
+test("a state is sent again after the gap of an incomplete lookup, because the client's read may miss it", async () => {
+  const lookup = async () => ({ cell: first, isComplete: false });
+  const { subscription, seen, told: events } = await subscribed(1, { lookup });
+  subscription.deliver('A', changeOf('k', second), false);
+  seen.raiseHorizon(2000);
+  subscription.deliver('A', changeOf('other', first, 2), false);
+  expect((await events()).map(({ kind }) => kind)).toEqual(['changed', 'gap', 'changed']);
+  subscription.deliver('B', changeOf('k', second), false);
+  expect((await events()).at(-1)).toMatchObject({ key: 'k', cell: second });
+});

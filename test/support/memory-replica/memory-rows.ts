@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { emptyCell, type Cell } from '../../../src/replication/causality/cell.ts';
+import { emptyCell, type Cell, intentOf } from '../../../src/replication/causality/cell.ts';
 import {
   digestOf,
   encodeCell,
@@ -70,7 +70,10 @@ export function removedBy(row: MemoryRow, before?: MemoryRow): Pick<MemoryChange
   const kept = new Set(row.terms);
   const isRemoved = (term: string) => !kept.has(term) || /^[^:]*!(TOO|INVALID)/.test(term);
   const removedTerms = before?.terms?.filter(isRemoved);
-  return removedTerms?.length ? { removedTerms } : {};
+  if (!removedTerms?.length) return {};
+  const intent = before && intentOf(before.cell);
+  if (intent && !encodeCell(row.cell).siblings.includes(intent.transaction)) removedTerms.push('?');
+  return { removedTerms };
 }
 
 /** Returns the logged cells of one key, oldest first. */

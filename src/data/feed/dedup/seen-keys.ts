@@ -305,6 +305,15 @@ export class SeenKeys {
     return confirmed !== undefined && this.#subsumes(confirmed, cell);
   }
 
+  /** Drops a key's record. Unlike an eviction, this causes no lookup. */
+  forget(key: string): void {
+    const record = this.#records.get(key);
+    if (!record) return;
+    this.#holding?.remove(cellsOf(record));
+    this.#records.delete(key);
+    this.#chars -= charsOf(record);
+  }
+
   replaces(later: Cell, earlier: Cell): boolean {
     return this.#subsumes(later, earlier) && !this.#subsumes(earlier, later);
   }
@@ -439,11 +448,9 @@ export class SeenKeys {
   }
 
   #evictKey(key: string, record: KeyState): void {
-    this.#holding?.remove(cellsOf(record));
-    this.#records.delete(key);
+    this.forget(key);
     this.#evictedKeys.add(key);
     this.#evictions++;
-    this.#chars -= charsOf(record);
     for (const cell of cellsOf(record)) this.raiseHorizon(newestTimeUs(cell));
   }
 }

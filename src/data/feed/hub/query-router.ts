@@ -4,7 +4,11 @@ import type { IndexCatalog, IndexDefinition } from '../../../replication/indexin
 import { contains, type Selection } from '../../../replication/indexing/selection.ts';
 import { allTermsOf, isOverflowTerm } from '../../../replication/indexing/terms.ts';
 import { refName } from '../../../replication/replica/cell-ref.ts';
-import type { Change, KeyRange } from '../../../replication/replica/change-source.ts';
+import {
+  type Change,
+  type KeyRange,
+  droppedIntentTerm,
+} from '../../../replication/replica/change-source.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { Limiter } from '../../../base/runtime/limiter.ts';
 import { withoutIntent } from '../../../replication/transactions/lock-changes.ts';
@@ -26,9 +30,9 @@ export interface RoutedQuery extends KeyRange {
  * - LISTED: the replica's cell has a selected term, whatever its expiry. A prepared value does not count.
  * - JOINED: only its merge with the other replicas' cells has one.
  * - REMOVED: the replica's previous cell had one.
- * - OVERFLOWED: that cell had an overflow entry, which may have stood for one.
+ * - UNCERTAIN: that cell had an overflow entry, or had the term perhaps only for an intent.
  */
-export type Concern = 'LISTED' | 'JOINED' | 'REMOVED' | 'OVERFLOWED' | 'NONE';
+export type Concern = 'LISTED' | 'JOINED' | 'REMOVED' | 'UNCERTAIN' | 'NONE';
 
 /** One live query's registration. It receives the changes that concern it, and those of the keys it follows. */
 export interface Route {
@@ -179,8 +183,9 @@ class QueryGroup<T> {
     const isSelected = (term: string) => selections.some((one) => contains(one, term));
     if (own.some(isSelected)) return 'LISTED';
     if (joined.some(isSelected)) return 'JOINED';
-    if (removedTerms.some(isSelected)) return 'REMOVED';
-    return selections[0] && hadOverflow(change, selections[0].index) ? 'OVERFLOWED' : 'NONE';
+    if (removedTerms.some(isSelected))
+      return removedTerms.includes(droppedIntentTerm) ? 'UNCERTAIN' : 'REMOVED';
+    return selections[0] && hadOverflow(change, selections[0].index) ? 'UNCERTAIN' : 'NONE';
   }
 
   /** The result is a copy, so members may close while the caller iterates. */

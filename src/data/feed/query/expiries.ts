@@ -69,7 +69,7 @@ export class Expiries {
     if (!scan || !this.#needsScan) return undefined;
     [this.#needsScan, this.#isScanIncomplete] = [false, true];
     return this.#scan(scan).then((outcome) => {
-      this.#isScanIncomplete = outcome !== 'COMPLETE';
+      this.#isScanIncomplete = outcome !== 'COMPLETE' || this.#needsScan;
       if (outcome === 'FAILED') this.#retry(scan);
       if (outcome === 'COMPLETE') return;
       this.#untrackedAtMs = Math.min(this.#untrackedAtMs, clock.nowMs() + limits.maxStaleMs);
@@ -100,6 +100,7 @@ export class Expiries {
     this.#cancelRetry = undefined;
     this.#expiresAtMs.clear();
     [this.#untrackedAtMs, this.#needsScan] = [Infinity, true];
+    this.#isScanIncomplete = this.#options.scan !== undefined;
     this.#schedule(Infinity);
   }
 

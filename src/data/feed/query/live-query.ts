@@ -10,7 +10,7 @@ import type { Limiter } from '../../../base/runtime/limiter.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { toEntry } from '../../service/entry.ts';
 import type { Entry } from '../../service/store.ts';
-import { newestTimeUs } from '../dedup/newest.ts';
+import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
 import { SkippedStates } from '../dedup/skipped-states.ts';
 import type { Concern, Route } from '../hub/query-router.ts';
@@ -25,6 +25,8 @@ export interface LiveQueryLimits {
   /** The number of keys whose changes can wait for confirmation. Past it, the subscriber gets a gap. */
   readonly maxKeys: number;
   readonly queueChars: number;
+  /** How long a tombstone is kept at least. */
+  readonly purgeAfterMs: number;
   /** The number of matches that are read to find the siblings that will expire. */
   readonly maxScannedKeys: number;
   /** The time until the next gap, if the expiry of a sibling could pass unnoticed. */
@@ -71,6 +73,7 @@ interface Unsettled {
   isCertain: boolean;
   /** The replicas whose last report has a selected term. */
   readonly listedBy: Set<string>;
+  /** See `LiveQueryOptions.read`. */
   doubted?: Cell | undefined;
 }
 
@@ -139,10 +142,10 @@ export class LiveQuery {
     return this.withStaleTime(earlier ? { ...earlier, horizonUs } : cursor);
   }
 
-  /** Adds the time from which a key may have left without any log recording it. */
-  withStaleTime(cursor: FeedCursor): FeedCursor {
+  /** Sets the time from which a key may have left without any log recording it. */
+  withStaleTime({ staleAtMs: _, ...cursor }: FeedCursor): FeedCursor {
     const staleAtMs = this.#unlisted.size > 0 ? 0 : this.#expiries.nextMs;
-    return staleAtMs < (cursor.staleAtMs ?? Infinity) ? { ...cursor, staleAtMs } : cursor;
+    return staleAtMs < Infinity ? { ...cursor, staleAtMs } : cursor;
   }
 
   /** Sends an entry of a snapshot, or the later state that the query has. */
@@ -166,6 +169,7 @@ export class LiveQuery {
     if (isLock) return this.#reportLock(replica, change);
     const isNew = !this.#unsettled.has(key);
     if (isNew && concern === 'NONE') return;
+    if (isNew) this.#forgetIfPurged(key);
     const isRepeated = isNew && seen.hasEmitted(key, cell);
     const state = this.#follow(key, concern, newestTimeUs(cell));
     const reports: Report[] = [...(isNew ? this.#missedReports(change) : []), [replica, cell]];
@@ -202,7 +206,7 @@ export class LiveQuery {
     }
     if (concern === 'NONE') return state;
     state.matchedAtUs = Math.min(state.matchedAtUs, isMatching(concern) ? writtenAtUs : 0);
-    state.isCertain ||= concern !== 'OVERFLOWED' && this.#hasExactBounds;
+    state.isCertain ||= concern !== 'UNCERTAIN' && this.#hasExactBounds;
     return state;
   }
 
@@ -223,13 +227,27 @@ export class LiveQuery {
     const { route, seen } = this.#options;
     const own = withoutIntent(change.cell);
     return [...route.recentReports(change)].filter(
-      ([, cell]) => !seen.hasEmitted(change.key, cell) && !seen.replaces(own, cell),
+      ([, cell]) =>
+        !seen.hasEmitted(change.key, cell) && !seen.replaces(own, cell) && !this.#mayBePurged(cell),
     );
   }
 
   #isLate(change: Change): boolean {
     const { route, readsUpToUs } = this.#options;
-    return route.isLate(change) || newestTimeUs(change.cell) <= readsUpToUs;
+    const { cell } = change;
+    return route.isLate(change) || newestTimeUs(cell) <= readsUpToUs || this.#mayBePurged(cell);
+  }
+
+  /** A key that has left can be deleted unnoticed. After the purge, a new state would not replace the remembered one. */
+  #forgetIfPurged(key: string): void {
+    const { seen } = this.#options;
+    const last = seen.lastEmitted(key);
+    if (last && !this.#sent.get(last) && this.#mayBePurged(last)) seen.forget(key);
+  }
+
+  #mayBePurged(cell: Cell): boolean {
+    const { clock, limits } = this.#options;
+    return newestTimeUs(cell) <= (clock.nowMs() - limits.purgeAfterMs) * 1000 + clockSlackUs;
   }
 
   #noteExpiry(cell: Cell): void {
@@ -285,13 +303,15 @@ export class LiveQuery {
   }
 
   async #read(key: string): Promise<Cell | undefined> {
+    const { read, seen } = this.#options;
     const state = this.#unsettled.get(key);
     const doubted = state?.doubted;
-    const result = await this.#options.read(key, doubted).catch(() => undefined);
-    if (doubted && state === this.#unsettled.get(key)) {
-      state.doubted = undefined;
-      if (!result?.isComplete) this.#owner.onBehind();
-    }
+    const result = await read(key, doubted).catch(() => undefined);
+    if (!state || state !== this.#unsettled.get(key)) return result?.cell;
+    if (doubted) state.doubted = undefined;
+    // A state that was sent at ONE may be newer than the quorum's.
+    const isEvicted = state.listedBy.size > 0 && !seen.needsConfirmation && !seen.lastEmitted(key);
+    if (doubted ? !result?.isComplete : isEvicted) this.#owner.onBehind();
     return result?.cell;
   }
 
