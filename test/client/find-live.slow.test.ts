@@ -83,7 +83,7 @@ test.each([
 });
 
 test('control: it flickers if a late EntryLeft is applied blindly', async () => {
-  jest.spyOn(RecordState.prototype, 'isAheadOfFeeds', 'get').mockReturnValue(false);
+  jest.spyOn(RecordState.prototype, 'isAheadOf').mockReturnValue(false);
   const lists = await closeAndReopen({ socketDelayMs: 900, responseMs: 5 });
   expect(lists).toEqual(['acdef', 'abcdef', 'acdef', 'abcdef']);
 });

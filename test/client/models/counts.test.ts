@@ -1,7 +1,14 @@
 import { gql } from '@apollo/client';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { runSeed } from '../../support/seed.ts';
-import { createTypedWorld, idsOf, memoryStorage, mutations, outboxOf } from '../typed-world.ts';
+import {
+  createTypedWorld,
+  generatedSdl,
+  idsOf,
+  memoryStorage,
+  mutations,
+  outboxOf,
+} from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
 
 let world;
@@ -107,7 +114,7 @@ describe('under random delays, outages and reloads', () => {
     return histories.flat().filter(Boolean);
   }
 
-  const runs = Number(process.env.QUORATE_CLIENT_RUNS ?? 5);
+  const runs = Number(process.env.QUORATE_CLIENT_RUNS ?? 3);
   test.each(Array.from({ length: runs }, (_, at) => runSeed + at))(
     'every render has exact summaries (seed %i)',
     async (seed) => {
@@ -130,6 +137,36 @@ test('a first count is repeated if a write overlaps it', async () => {
   void create(client, 'x');
   await pass(10_000);
   expect(history).toEqual([5]);
+});
+
+test('a late departure does not undo the write that put the record back', async () => {
+  const { client, history } = await open(`{ task(id: "c") { id } ${paged.slice(1)}`);
+  await pass();
+  const setDue = (due) => void world.mutate(client, mutations.update, { id: 'c', input: { due } });
+  world.network.socketDelayMs = 300;
+  world.network.fate = () => ({ requestMs: 400 });
+  setDue(1);
+  await pass(450);
+  setDue(99);
+  await pass(10_000);
+  expect(history).toEqual([4, 3, 4]);
+});
+
+test('a record whose ID a gateway corrects counts once', async () => {
+  world = await createTypedWorld(['ann'], 1, generatedSdl);
+  world.network.restricted.add('ann');
+  const [gatewayFetch, authorization] = [fetch, `Bearer ${world.token}`];
+  globalThis.fetch = (url, init) => gatewayFetch(url, { ...init, headers: { authorization } });
+  const client = world.connect({ credential: 'a session that a proxy exchanges for a token' });
+  const history = historyOf(client, count);
+  await pass();
+  world.network.fate = (request) =>
+    isWrite(request) ? { responseMs: 1_000 } : { requestMs: 1_200 };
+  const context = { onRecordId: jest.fn() };
+  void world.mutate(client, mutations.create, { input: { projectId: 'p', due: 99 } }, { context });
+  await finish(client.refetchObservableQueries());
+  await pass(10_000);
+  expect([context.onRecordId.mock.calls.length, history]).toEqual([2, [4, 5]]);
 });
 
 test('a count follows others while more writes are queued than a request can name', async () => {

@@ -227,6 +227,7 @@ export class Feed<Value> {
 
   /** A feed delivers each record's states in order, so this one replaces an earlier departure. */
   #onChanged(id: string): void {
+    this.#deps.data.peek(this.target.collection, id)?.noteDelivery(this);
     if (this.#lists()[0]?.departures.delete(id))
       for (const list of this.#lists()) this.#deps.data.listChanged(list);
   }
@@ -238,7 +239,7 @@ export class Feed<Value> {
     if (!selection?.isIndex) return data.remove(record, { kind: 'event', startedAt: data.tick() });
     record.noteDeparture();
     // The event may precede this client's write, which put the record back. Hiding it would make it flicker.
-    if (record.isAheadOfFeeds) data.doubt(record);
+    if (record.isAheadOf(this)) data.doubt(record);
     else this.#lists()[0]?.depart(id, data.tick());
     data.recordChanged(record);
   }

@@ -51,6 +51,9 @@ export class RecordState<Value> {
   /** Whether `revision` may belong to a keyspace that has since been replaced. */
   #isRevisionSuspect = false;
   #deliveredRevision = '';
+  #lastEventRevision = '';
+  /** The revision that each feed has last delivered. */
+  #deliveries: WeakMap<object, string> | undefined;
   #writtenAtMs = -Infinity;
   #reportedAtMs = -Infinity;
   #leftAtMs = -Infinity;
@@ -75,6 +78,17 @@ export class RecordState<Value> {
   get settledAtMs(): number {
     // The clock may have been set back.
     return this.#reportedAtMs > Date.now() ? -Infinity : this.#reportedAtMs + settleMs;
+  }
+
+  /** Notes that the last event came from this feed. */
+  noteDelivery(feed: object): void {
+    (this.#deliveries ??= new WeakMap()).set(feed, this.#lastEventRevision);
+  }
+
+  /** Like `isAheadOfFeeds`, for a feed that may lag behind the others. */
+  isAheadOf(feed: object): boolean {
+    const delivered = this.#deliveries?.get(feed) ?? '';
+    return delivered < this.revision && Date.now() - this.#writtenAtMs < maxLagMs;
   }
 
   doubt(at: number, afterMs = 0): void {
@@ -204,6 +218,7 @@ export class RecordState<Value> {
 
   #noteReport(revision: string, { kind }: Evidence): void {
     this.touchedAtMs = Date.now();
+    if (kind === 'event') this.#lastEventRevision = revision;
     if (kind === 'event' && revision > this.#deliveredRevision) this.#deliveredRevision = revision;
     if (revision < this.revision) return;
     if (kind === 'write') this.#writtenAtMs = Date.now();

@@ -215,8 +215,14 @@ export class SyncData<Value> {
   }
 
   #onEvidence(record: RecordState<Value>, { kind }: Origin): void {
-    for (const list of kind === 'write' ? this.lists.values() : [])
+    for (const list of kind === 'write' ? this.lists.values() : []) {
       if (list.spec.dependsOn?.includes(record.collection)) list.outdate(this.tick(), Date.now());
+      if (list.collection !== record.collection || list.contradiction(record) === undefined)
+        continue;
+      // The departure may precede this write, which put the record back. Hiding it would make it flicker.
+      list.departures.delete(record.id);
+      this.doubt(record);
+    }
     this.recordChanged(record);
   }
 

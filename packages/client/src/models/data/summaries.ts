@@ -115,23 +115,18 @@ export class Summaries {
 
   /** Takes in a summary. Returns false if it has called `onOverlap` instead. */
   accept(list: ModelList, read: SummaryRead): boolean {
-    const state = this.#stateOf(list);
-    this.#track(list);
-    const isKnown = list.edge ? list.deniedAt === 0 : list.isProvisional && state.isPublished;
     const overlaps = this.#overlapsWrite(list, read);
-    if (overlaps && read.onOverlap && !(isKnown && list.isLive)) {
+    if (overlaps && read.onOverlap) {
       read.onOverlap();
       return false;
     }
-    this.#takeIn(list, read, { isKnown, overlaps });
+    this.#track(list);
+    this.#takeIn(list, read, overlaps);
     return true;
   }
 
-  #takeIn(
-    list: ModelList,
-    read: SummaryRead,
-    { isKnown, overlaps }: Record<'isKnown' | 'overlaps', boolean>,
-  ): void {
+  #takeIn(list: ModelList, read: SummaryRead, overlaps: boolean): void {
+    const isKnown = this.#isKnown(list);
     const previous = this.confirmed(list);
     const values = this.#atConfirmedRecords(list, read, previous['totalCount']);
     const required = this.#requiredStrength(list);
@@ -360,6 +355,11 @@ export class Summaries {
       .filter(
         (list) => summary.isLive && levelOf(list) === levelOf(summary) && !specOf(list).isLookup,
       );
+  }
+
+  /** Returns whether a summary has been read, or is shown as empty. */
+  #isKnown(list: ModelList): boolean {
+    return list.edge ? list.deniedAt === 0 : list.isProvisional && this.#stateOf(list).isPublished;
   }
 
   #hasAllRows(list: ModelList): boolean {
