@@ -12,14 +12,7 @@ import { fieldOf } from '../schema/filter.ts';
 import { specOf, type ModelList } from '../schema/list-spec.ts';
 import type { PendingEdits } from './edits.ts';
 import { growthOf, withChanges, type Change } from './summary-changes.ts';
-import {
-  emptySummary,
-  limitedCount,
-  merge,
-  printSelections,
-  upToOf,
-  without,
-} from './summary-fields.ts';
+import { emptySummary, limitedCount, merge, leavesOf, upToOf, without } from './summary-fields.ts';
 import type { SummaryResponse } from './summary-response.ts';
 
 type ModelRecord = RecordState<Values>;
@@ -53,6 +46,8 @@ class State {
   readonly basis = new Map<ModelRecord, Values | null>();
   /** The rows that have been loaded since the read. */
   readonly rows = new Set<ModelRecord>();
+  /** The records that a gateway has counted in another state than the client knows. */
+  readonly disputed = new Set<ModelRecord>();
   /** Whether the count includes changes whose events have yet to arrive. */
   isAhead = false;
   /** Whether the application has read a count that older rows contradict. */
@@ -79,8 +74,9 @@ export class Summaries {
   /** Sets the fields that are watched. An earlier read may have left an old value in one that is added. */
   select(list: ModelList, fields: readonly Selected[]): void {
     const state = this.#stateOf(list);
-    if (state.fields.length > 0 && printSelections(state.fields) !== printSelections(fields))
-      list.staleAt = this.#deps.data.tick();
+    const watched = leavesOf(state.fields);
+    if (watched.length > 0 && leavesOf(fields).some((leaf) => !watched.includes(leaf)))
+      this.#reread(list);
     state.fields = fields;
     if (state.strength < this.#requiredStrength(list))
       list.neededAt = Math.max(list.neededAt, state.receivedAt);
@@ -93,7 +89,7 @@ export class Summaries {
     const summaries = lists.filter(({ spec }) => spec.isSummary);
     const changed = summaries.flatMap((list) =>
       [...this.#stateOf(list).basis].flatMap(([record, from]) =>
-        isSame(from, matchOr(confirmedIn(list, record), from)) ? [] : record,
+        sameJson(from, matchOr(confirmedIn(list, record), from)) ? [] : record,
       ),
     );
     const paged = summaries
@@ -205,7 +201,7 @@ export class Summaries {
   #atConfirmedRecords(list: ModelList, read: SummaryRead, expectedCount: unknown): Values {
     const { data } = this.#deps;
     const { model } = specOf(list).selection;
-    const { rows, basis } = this.#stateOf(list);
+    const { basis, disputed } = this.#stateOf(list);
     const records = [...read.named].flatMap((id) => data.peek(list.collection, id) ?? []);
     let all: Values = {};
     for (const { values, included } of read.fields) {
@@ -214,10 +210,12 @@ export class Summaries {
         return [from, matchOr(this.#basisOf(list, record), from)];
       };
       all = membersOf(merge(all, withChanges(model, values, records.map(changeOf))));
-      // Nothing may bring these records up to date, and the next read does not name them.
-      const unfollowed = records.filter((record) => !rows.has(record) && !data.hasEdits(record));
-      if (!sameJson(withChanges(model, values, unfollowed.map(changeOf)), values))
-        this.#reread(list);
+      for (const record of records)
+        if (
+          !data.hasEdits(record) &&
+          !sameJson(withChanges(model, values, [changeOf(record)]), values)
+        )
+          disputed.add(record);
     }
     // Others have changed these rows during the read, which must not set the count back.
     for (const [record, from] of basis) {
@@ -278,6 +276,7 @@ export class Summaries {
     const { edits } = this.#deps;
     const { basis, rows, isAhead, readAt, receivedAt } = this.#stateOf(summary);
     this.#dropRefused(summary);
+    this.#settleDisputes(summary);
     // A write from a stored outbox may have been applied before the read.
     for (const record of edits.records(summary.collection))
       if (this.#trackEdited(summary, record) && edits.isSent(record) && summary.edge)
@@ -296,6 +295,15 @@ export class Summaries {
         )
           basis.set(record, null);
       }
+  }
+
+  /** An event brings a live row up to date. Any other record needs a read that does not name it. */
+  #settleDisputes(summary: ModelList): void {
+    const { disputed } = this.#stateOf(summary);
+    if (disputed.size === 0) return;
+    const rows = this.#listsBeside(summary).flatMap((list) => this.#rowsOf(list));
+    for (const record of disputed)
+      if (!rows.includes(record) && disputed.delete(record)) this.#reread(summary);
   }
 
   /** A creation may have been refused because its record exists, which the count must then include. */
@@ -413,10 +421,6 @@ function changedAtIn(list: ModelList, record: ModelRecord): number {
 function matchOr(match: Match, otherwise: Values | null): Values | null {
   if (match === undefined) return otherwise;
   return match;
-}
-
-function isSame(a: Values | null, b: Values | null): boolean {
-  return a === b || sameJson(a, b);
 }
 
 /** Returns whether a row that an event adds cannot have moved there from the part that is not loaded. */

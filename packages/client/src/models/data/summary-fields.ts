@@ -12,11 +12,6 @@ export function hasSummary(fields: readonly Selected[]): boolean {
 /** Marks the summary of a list that has not been read, whose `groups` are empty for any arguments. */
 export const noGroupsField = 'quorateNoGroups';
 
-/** Selected fields by their text, such as `groups(by: [status])`. */
-interface Shape {
-  readonly [call: string]: Shape;
-}
-
 /** Returns the number at which a count stops, or undefined if the argument is invalid. */
 export function upToOf(args: Values): number | undefined {
   const upTo = args['upTo'] ?? undefined;
@@ -27,9 +22,13 @@ export function upToOf(args: Values): number | undefined {
 /** The member of an `aggregate` that has the number of values in each field, if a gateway has reported them. */
 export const sizesField = 'quorateSizes';
 
-/** A gateway would refuse an invalid `upTo`, and with it the reread that other queries share. */
-export function printSelections(fields: readonly Selected[]): string {
-  return print(shapeOf(fields.filter(({ args }) => upToOf(args) !== undefined)));
+/** Returns a name for each selected value, whatever its alias. */
+export function leavesOf(fields: readonly Selected[]): string[] {
+  return fields.flatMap(({ name, args, fields: inner }) =>
+    (inner.length > 0 ? leavesOf(inner) : ['']).map(
+      (leaf) => name + canonicalStringify(args) + leaf,
+    ),
+  );
 }
 
 export function emptySummary({ name, shape }: Model): Values {
@@ -39,40 +38,6 @@ export function emptySummary({ name, shape }: Model): Values {
   const aggregate = { __typename: `${name}Aggregate`, sum, avg: sum, min, max: min };
   const sizes = Object.fromEntries(shape.fields.map((field) => [field.name, 0]));
   return { totalCount: 0, aggregate: { ...aggregate, [sizesField]: sizes }, [noGroupsField]: [] };
-}
-
-function shapeOf(fields: readonly Selected[]): Shape {
-  const groups = new Map<string, Selected[]>();
-  for (const { name, args, fields: inner } of fields) {
-    const list = printMembers(args);
-    const call = list === '' ? name : `${name}(${list})`;
-    groups.set(call, [...(groups.get(call) ?? []), ...inner]);
-  }
-  return Object.fromEntries([...groups].map(([call, inner]) => [call, shapeOf(inner)]));
-}
-
-function printMembers(members: Values): string {
-  const given = Object.entries(members).filter(([, value]) => value !== undefined);
-  return given.map(([name, value]) => `${literalOf(name)}: ${literalOf(value)}`).join(' ');
-}
-
-/** The arguments of a summary hold only names and numbers. Other text is quoted, so that a gateway refuses it. */
-function literalOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(literalOf).join(' ')}]`;
-  if (typeof value === 'object' && value !== null) return `{${printMembers(membersOf(value))}}`;
-  const text = String(value);
-  return /^\w+$/.test(text) ? text : JSON.stringify(text);
-}
-
-function print(shape: Shape): string {
-  const calls = Object.keys(shape).sort();
-  return calls
-    .map((call, at) => {
-      const inner = print(shape[call] ?? {});
-      const alias = call.includes('(') ? `summary${at}: ` : '';
-      return alias + call + (inner && ` { __typename ${inner} }`);
-    })
-    .join(' ');
 }
 
 /**
