@@ -141,7 +141,17 @@ describe('with trusted documents only', () => {
     expect(getFeedDocument(resumable)?.query).toBe(resumable);
   });
 
-  test('any other document fails on disconnect instead of skipping changes', () => {
+  test('any other document resumes through the extension', () => {
+    const { requests, isResumedAfter } = follow();
+    isResumedAfter(untrusted);
+    requests[1]!.respond({ data: { changes: {} }, extensions: { quorate: { cursor: 'c1' } } });
+    expect(isResumedAfter(closed(1006))).toBe(true);
+    const { query, extensions } = requests[2]!.operation;
+    expect(print(query)).toBe(print(parse(feed)));
+    expect(JSON.stringify(extensions.quorate)).toBe('{"resume":{"after":"c1"}}');
+  });
+
+  test('at an older gateway, it fails on disconnect instead of skipping changes', () => {
     const { requests, sent, isResumedAfter } = follow();
     expect(isResumedAfter(untrusted)).toBe(true);
     expect(print(requests[1]!.operation.query)).toBe(print(parse(feed)));

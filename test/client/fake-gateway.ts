@@ -104,7 +104,8 @@ export function createFakeGateway() {
       publish({ tenant, keyspace, entry: await entry(tenant, keyspace, key) });
     if (models && query.startsWith('mutation'))
       for (const { __typename = '', id } of Object.values(plain.data ?? {}))
-        await publishRecord(tenant, __typename.replace(/Payload$/, '') || modelOf(query), id);
+        if (id !== undefined)
+          await publishRecord(tenant, __typename.replace(/Payload$/, '') || modelOf(query), id);
     return plain;
   }
 

@@ -187,7 +187,7 @@ describe('a visit with stored models', () => {
     expect(await Promise.all(outcomes)).toEqual(['OK', 'OK']);
     const sent = world.network.requests.filter(({ query }) => query.startsWith('mutation'));
     expect(sent.map(({ operationName }) => operationName)).toEqual(['Create', 'Note']);
-    expect(sent[1].query).toContain('idempotencyKey');
+    expect(sent[1].extensions.quorate.writes.createNote).toHaveProperty('idempotencyKey');
   });
 
   test.each([false, true])(

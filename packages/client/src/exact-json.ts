@@ -22,6 +22,11 @@ export function isExactNumber(value: unknown): value is ExactNumber {
   return json.isRawJSON?.(value) === true;
 }
 
+/** Returns a number that is printed as `text`, if the runtime allows. */
+export function spelledNumber(text: string): ExactNumber | number {
+  return json.rawJSON?.(text) ?? Number(text);
+}
+
 /** Parses JSON text. If the runtime allows, a number that a double would change becomes an `ExactNumber`. */
 export function parseExact(text: string): unknown {
   if (!mayRound.test(text)) return JSON.parse(text);

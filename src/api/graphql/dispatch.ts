@@ -4,6 +4,7 @@ import { selectedFields } from './documents/selected-fields.ts';
 import { fragmentsOf } from './execution/compiled-document.ts';
 import { subscribeMetered } from './execution/run-metered.ts';
 import type { Executor, Operation as BaseOperation, Runner } from './execution/runner.ts';
+import { withInputErrors } from './models/writes/input-errors.ts';
 import type { SchemaSelector, Selection } from './tenant-schemas/schema-selector.ts';
 import { subscribeToModels } from './tenant-schemas/typed-subscription.ts';
 
@@ -52,10 +53,18 @@ export function createDispatch(baseRunner: Runner, selector: SchemaSelector) {
       const running = runOnce(operation);
       if (!operation.models) return running;
       const check = (result: ExecutionResult) =>
-        result.data === undefined ? retryIfStale(operation, result, runOnce) : result;
+        result.data === undefined
+          ? retryIfStale(operation, result, runOnce).then((last) => explained(last, operation))
+          : result;
       return running instanceof Promise ? running.then(check) : check(running);
     },
   };
+}
+
+function explained(result: ExecutionResult, operation: Operation): ExecutionResult {
+  const { models = [] } = operation.models?.served.compiled ?? {};
+  if (!result.errors || !hasInvalidVariables(result)) return result;
+  return { ...result, errors: withInputErrors(result.errors, operation, models) };
 }
 
 function hasInvalidVariables(result: Started): boolean {

@@ -20,9 +20,14 @@ export function parsePreferences(
   header: (name: string) => string | undefined,
   extensions: unknown,
 ): Preferences {
-  const { session, noCache, plan, quorate } = (extensions ?? {}) as Readonly<
-    Record<string, unknown>
-  >;
+  const {
+    session: given,
+    noCache,
+    plan,
+    quorate,
+  } = (extensions ?? {}) as Readonly<Record<string, unknown>>;
+  // Older gateways refuse a list, which a client sends if `quorate` must not be ignored.
+  const session: unknown = quorate && Array.isArray(given) && given.length === 1 ? given[0] : given;
   const preferences = {
     ...parseLevels(header(consistencyHeader)),
     ...parseTraceContext(header, extensions),

@@ -233,6 +233,11 @@ function tenantMetrics(counter: Instruments['counter']) {
     tenantCost: counter('quorate_tenant_cost_total', 'Cost of admitted operations, by tenant', [
       'tenant',
     ]),
+    extensionRequests: counter(
+      'quorate_extension_requests_total',
+      'Operations with a member of extensions.quorate, by member',
+      ['member'],
+    ),
     tenantLabels: new BoundedLabels(maxTenantLabels),
   };
 }

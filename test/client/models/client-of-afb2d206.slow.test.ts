@@ -79,6 +79,23 @@ describe.each(['/graphql', '/app/graphql'])('the client of afb2d206 at %s', (pat
     expect(await stored(board)).toBe('d1 e0 | a1 c0 | 4');
   });
 
+  test('sends the outbox of this client once', async () => {
+    const board = await world.board('a');
+    const tab = await world.open('ada', { path });
+    const { device } = tab;
+    const held = device.hold('Update');
+    void Promise.allSettled([
+      tab.update(board.id('a'), vote),
+      tab.create({ boardId: board.boardId, title: 'b', rank: 20 }),
+    ]);
+    await held.arrived;
+    tab.close();
+    const old = await world.open('ada', { path, release }, device);
+    old.watch(page, { boardId: board.boardId });
+    await until(() => expect(device.rows.size).toBe(0));
+    expect(await stored(board)).toBe('a1 b0 |  | 2');
+  });
+
   test('leaves a cache that this client shows, and an outbox that it sends once', async () => {
     const { board, tab, view, device } = await openOld(path);
     const { boardId } = board;

@@ -418,7 +418,7 @@ describe('while a mutation waits for a majority', () => {
     world.network.requests.length = 0;
     await pass(30_000);
     const retried = new Set(
-      world.requestsNamed('Create').map((one) => JSON.stringify(one.variables)),
+      world.requestsNamed('Create').map((one) => JSON.stringify(one.extensions.quorate.writes)),
     );
     expect([settled, retried.size]).toEqual([['other'], 8]);
     page.close();

@@ -315,9 +315,9 @@ test('subscriptions are shared, and closed with their last query', async () => {
   await until(() => expect(ada.device.sockets.size).toBe(0));
 });
 
-test("an application's own subscription resumes after a disconnect", async () => {
+test.each([true, false])("an app's subscription resumes (models known: %s)", async (isKnown) => {
   const [board, ada] = [await world.board('a'), await world.open('ada')];
-  await ada.client.query({ query: documents.task, variables: { id: board.id('a') } });
+  if (isKnown) await ada.client.query({ query: documents.task, variables: { id: board.id('a') } });
   const query = gql`
     subscription ($id: ID!) {
       taskChanged(id: $id) {

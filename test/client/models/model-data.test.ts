@@ -6,7 +6,7 @@ import { applyFirstPage } from '../../../packages/client/src/sync/pages.ts';
 import { SyncData } from '../../../packages/client/src/sync/sync-data.ts';
 import { ModelCatalog } from '../../../packages/client/src/models/schema/catalog.ts';
 import { listSpecOf } from '../../../packages/client/src/models/schema/list-spec.ts';
-import { mayWriteRecords } from '../../../packages/client/src/models/writes/pending-mutation.ts';
+import { typedFieldsOf } from '../../../packages/client/src/models/writes/pending-mutation.ts';
 import { splitStorage } from '../../../packages/client/src/outbox/split-storage.ts';
 
 const model = {
@@ -113,7 +113,7 @@ test.each([
   ['updateCart(id: 1, quantity: 2) { id }', false],
 ])('%s looks generated: %s', (field, expected) => {
   const unknown = { catalog: { root() {} }, source: { isCustom: () => false }, api: 'main' };
-  expect(mayWriteRecords(unknown, { query: parse(`mutation { ${field} }`), variables: {} })).toBe(
+  expect(typedFieldsOf(unknown, { query: parse(`mutation { ${field} }`), variables: {} })[0]).toBe(
     expected,
   );
 });

@@ -1,6 +1,7 @@
 import { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { asError, hasCode } from '../errors.ts';
+import { isUntrusted } from '../links/extension.ts';
 import { quorumCovering, type RereadLevel } from '../links/named-level.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import { compareKeys } from '../sync/key-order.ts';
@@ -217,14 +218,17 @@ export class KeySource implements Source<EntryNode> {
     });
   }
 
-  /** Returns undefined if the gateway refuses every document, because it is older or requires trusted ones. */
+  /** Returns undefined if the gateway is too old for these options. Throws if it trusts none of the documents. */
   async #readIndexOptions(keyspace: string): Promise<IndexOptions | undefined> {
+    const errors: unknown[] = [];
     for (const query of [indexAccentsQuery, indexOptionsQuery, indexCasesQuery])
       try {
         return await this.#transport.request(query, { keyspace });
       } catch (error) {
         if (isTransientWriteError(error)) throw error;
+        errors.push(error);
       }
+    if (errors.every(isUntrusted)) throw errors[0];
     return undefined;
   }
 

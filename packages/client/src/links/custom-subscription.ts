@@ -1,5 +1,6 @@
 import type { ApolloLink } from '@apollo/client';
 import type { Model } from '../models/schema/catalog.ts';
+import { extendOperation, extensionOf } from './extension.ts';
 import { isCustomSubscription } from './operation.ts';
 import { cloneOperation, ReconnectBackoff, type Reconnectable } from './reconnect.ts';
 import type { RetryPolicyOptions } from './retry-policy.ts';
@@ -19,21 +20,29 @@ export function isRestartable(operation: ApolloLink.Operation): boolean {
   return quorateRestart !== false && quorateModel === undefined && isCustomSubscription(operation);
 }
 
-/** Restarts a custom subscription with its original document and variables, because it has no cursor to resume from. */
+/**
+ * Restarts a custom subscription with its original document and variables. It may be a typed one whose model the client
+ * does not know yet. The gateway then supplies cursors, from which it resumes.
+ */
 export function restartingSubscription(
   operation: ApolloLink.Operation,
   options: RetryPolicyOptions,
 ): Reconnectable {
   const backoff = new ReconnectBackoff(options);
   let startedAtMs = 0;
+  let after: unknown;
   return {
     nextOperation() {
       backoff.countAttempt();
       startedAtMs = Date.now();
-      return cloneOperation(operation);
+      const request = cloneOperation(operation);
+      if (extensionOf(operation)) extendOperation(request, { resume: { after } });
+      if (after) request.setContext({ quorateHasExtension: true });
+      return request;
     },
     onEvent(result, deliver) {
       backoff.markLive();
+      after = extensionOf(result)?.['cursor'] ?? after;
       deliver(result);
     },
     delayAfter(error) {

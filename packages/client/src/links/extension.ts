@@ -3,8 +3,10 @@ import type { ApolloLink } from '@apollo/client';
 
 export type Extension = Readonly<Record<string, unknown>>;
 
-/** The part of a context from which `Transport` takes the extension. */
 export interface ExtensionContext {
+  /** Whether a gateway has replied to the extension. */
+  readonly quorateHasExtension?: boolean | undefined;
+  /** What `Transport` sends as the extension. */
   readonly quorateExtension?: Extension | undefined;
 }
 
@@ -23,4 +25,27 @@ export function extendOperation(operation: ApolloLink.Operation, members: Extens
 
 export function withExtensions(http: object | undefined) {
   return { ...http, includeExtensions: true };
+}
+
+/**
+ * Returns whether a gateway must refuse an operation instead of ignoring its extension. The session link then sends the
+ * token in a list, which older gateways refuse before they run anything.
+ */
+export function needsExtension(operation: ApolloLink.Operation): boolean {
+  const { writes, resume } = extensionOf(operation) ?? {};
+  const { quorateHasExtension } = operation.getContext() as ExtensionContext;
+  return Boolean(writes ?? (resume && quorateHasExtension));
+}
+
+/** These take a response, its errors, or CombinedGraphQLErrors. */
+export const lacksExtension = refusal('BAD_USER_INPUT', /^extensions\.session$/);
+export const refusesExtension = refusal('BAD_USER_INPUT', /^extensions\./);
+export const isUntrusted = refusal('FORBIDDEN', /^query$/);
+
+function refusal(code: string, field: RegExp): (failure: unknown) => boolean {
+  return (failure) => {
+    const { errors = failure } = Object(failure) as { errors?: unknown };
+    const [first] = Array.isArray(errors) ? (errors as { extensions?: Extension }[]) : [];
+    return first?.extensions?.['code'] === code && field.test(String(first.extensions['field']));
+  };
 }

@@ -7,7 +7,12 @@ import {
   restartingSubscription,
   type SubscriptionContext,
 } from './custom-subscription.ts';
-import { extensionOf } from './extension.ts';
+import {
+  extendOperation,
+  extensionOf,
+  lacksExtension,
+  type ExtensionContext,
+} from './extension.ts';
 import { getFeedDocument, readEvent, type FeedDocument } from './feed-document.ts';
 import { bypassGatewayCache } from './no-cache.ts';
 import { operationTypeOf, usesCache } from './operation.ts';
@@ -67,8 +72,8 @@ type Result = ApolloLink.Result;
  *
  * On its own, a WebSocket client resends the original subscription, which skips the changes made while disconnected,
  * and eventually gives up. This link retries indefinitely and supplies the latest cursor when the message is
- * serialized. If the gateway reports a `FeedGap`, the link refetches active queries. If the document cannot take a
- * cursor, the subscription fails instead of skipping changes.
+ * serialized. If the gateway reports a `FeedGap`, the link refetches active queries. If neither the document nor the
+ * gateway can take a cursor, the subscription fails instead of skipping changes.
  *
  * A custom subscription has no cursor, so the link restarts it unmodified.
  */
@@ -103,12 +108,18 @@ class ResumableSubscription implements Reconnectable {
   readonly #deps: ResumableDeps;
   readonly #backoff: ReconnectBackoff;
   #cursor: string | undefined;
-  /** Set when the gateway only runs trusted documents, which must be sent unmodified. */
-  #useOriginalDocument = false;
+  /** Set unless the gateway may be an older one, for which the document itself must take and select cursors. */
+  #useOriginalDocument: boolean;
+  #refusals = 0;
 
   constructor(deps: ResumableDeps) {
     this.#deps = deps;
     this.#backoff = new ReconnectBackoff(deps.options);
+    this.#useOriginalDocument = this.#hasExtension;
+  }
+
+  get #hasExtension(): boolean {
+    return (this.#deps.operation.getContext() as ExtensionContext).quorateHasExtension === true;
   }
 
   get #hasEmitted(): boolean {
@@ -116,7 +127,7 @@ class ResumableSubscription implements Reconnectable {
   }
 
   /** Whether the document being sent accepts a cursor. */
-  get #isResumable(): boolean {
+  get #takesCursor(): boolean {
     return !this.#useOriginalDocument || this.#deps.feed.hasAfterVariable;
   }
 
@@ -127,17 +138,22 @@ class ResumableSubscription implements Reconnectable {
     const { afterVariable, afterLiteral } = feed;
     const request = cloneOperation(operation);
     if (!this.#useOriginalDocument) request.query = feed.query;
-    if (this.#isResumable) {
+    else {
+      const toJSON = () => (this.#takesCursor ? undefined : this.#cursor);
+      extendOperation(request, { resume: { after: { toJSON } } });
+    }
+    if (this.#takesCursor) {
       const initialCursor: unknown = operation.variables[afterVariable] ?? afterLiteral;
       const after = { toJSON: (): unknown => this.#cursor ?? initialCursor };
       request.variables = { ...operation.variables, [afterVariable]: after };
-    } else sendOnce(request, unresumableMessage, () => this.#hasEmitted);
+    } else sendOnce(request, unresumableMessage, () => this.#hasEmitted && !this.#hasExtension);
     return request;
   }
 
   onEvent(result: Result, deliver: (result: Result) => void): void {
     const { feed } = this.#deps;
     this.#backoff.markLive();
+    this.#refusals = 0;
     deliver(this.#trackCursor(result));
     const data = (result as { data?: Readonly<Record<string, unknown>> | null }).data;
     const event = data?.[feed.responseKey] as { readonly __typename?: string } | null | undefined;
@@ -158,6 +174,12 @@ class ResumableSubscription implements Reconnectable {
   }
 
   #trackCursor(result: Result): Result {
+    const { cursor: replied } = extensionOf(result) ?? {};
+    if (typeof replied === 'string') {
+      this.#cursor = replied;
+      this.#deps.operation.setContext({ quorateHasExtension: true });
+      return result;
+    }
     const { responseKey } = this.#deps.feed;
     const data = (result as { data?: Readonly<Record<string, unknown>> | null }).data;
     const payload = data?.[responseKey];
@@ -169,12 +191,15 @@ class ResumableSubscription implements Reconnectable {
 
   delayAfter(error: unknown): number | undefined {
     const isUntrusted = classifyFeedError(error) === 'document';
-    if (isUntrusted && !this.#hasEmitted && !this.#useOriginalDocument) {
-      this.#useOriginalDocument = true;
-      return 0;
+    const mayUseOriginal = !this.#hasEmitted || this.#hasExtension;
+    if (this.#useOriginalDocument ? lacksExtension(error) : isUntrusted && mayUseOriginal) {
+      this.#useOriginalDocument = isUntrusted;
+      // An older gateway that requires trusted documents refuses both forms.
+      return this.#refusals++ === 0 ? 0 : undefined;
     }
+    const isResumable = this.#takesCursor || this.#hasExtension;
     // Resubscribing without a cursor would skip changes.
-    if (this.#hasEmitted && !(this.#isResumable && this.#cursor !== undefined)) return undefined;
+    if (this.#hasEmitted && !(isResumable && this.#cursor !== undefined)) return undefined;
     const delayMs = this.#backoff.delayAfter(error);
     const { quorateOnRetry } = this.#deps.operation.getContext() as RetryContext;
     if (delayMs !== undefined) quorateOnRetry?.(error);

@@ -1,6 +1,7 @@
 import { ApolloLink, Observable } from '@apollo/client';
 import { deniesUser, isIssuedToUser } from '../access.ts';
 import type { Identity } from '../identity/identity.ts';
+import { needsExtension } from './extension.ts';
 import { createJoinOperation } from './join-operation.ts';
 import { createLimiter, type Limiter } from './limiter.ts';
 import { isCustomSubscription, operationTypeOf } from './operation.ts';
@@ -193,7 +194,10 @@ export class SessionLink extends ApolloLink {
     const text = this.#tokens.oldest(maxTokensPerRequest);
     let sent = text;
     // Read the tokens at serialization time, so that a reconnected socket sends the latest ones.
-    const toJSON = (): string => (sent = this.#tokens.oldest(maxTokensPerRequest));
+    const toJSON = () => {
+      sent = this.#tokens.oldest(maxTokensPerRequest);
+      return needsExtension(operation) ? [sent] : sent;
+    };
     operation.extensions = { ...operation.extensions, session: { toJSON } };
     const isInBody = this.#sendIn === 'body' || text.length > maxHeaderChars;
     operation.setContext(({ headers, http }: HttpContext) => ({

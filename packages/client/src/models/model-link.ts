@@ -27,7 +27,7 @@ import { membersOf, type ModelCatalog } from './schema/catalog.ts';
 import { isTyped, just, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
 import { ModelWrites } from './writes/model-writes.ts';
-import { mayWriteRecords, mutationIdPrefix } from './writes/pending-mutation.ts';
+import { typedFieldsOf, mutationIdPrefix } from './writes/pending-mutation.ts';
 
 export interface ModelOptions {
   /**
@@ -167,7 +167,7 @@ export class ModelLink extends ApolloLink {
   #mutate(call: Call): Observable<Result> | Promise<Observable<Result>> {
     const { operation } = call;
     const { outbox: isQueued = true } = membersOf(operation.getContext());
-    if (isQueued === false || !mayWriteRecords(this.#current(), operation))
+    if (isQueued === false || !typedFieldsOf(this.#current(), operation).includes(true))
       return sendOperation(call);
     const login = this.#deps.identity.tryCheck();
     // A mutation belongs to the user who is signed in now, however long it waits below.
@@ -191,7 +191,7 @@ export class ModelLink extends ApolloLink {
     const refusal = identity.refusalFor(models.user);
     if (refusal) throw refusal;
     // The stored models are known only once the user is.
-    if (!mayWriteRecords(models, operation)) return sendOperation(call);
+    if (!typedFieldsOf(models, operation).includes(true)) return sendOperation(call);
     const delivery = this.#writesOf(models).add({
       request: { query: operation.query, variables: operation.variables },
       context: operation.getContext(),

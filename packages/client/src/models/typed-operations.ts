@@ -9,6 +9,7 @@ import { bypassGatewayCache } from '../links/no-cache.ts';
 import { isCustomMutation, isCustomSubscription } from '../links/operation.ts';
 import { cloneOperation } from '../links/reconnect.ts';
 import type { Watch } from './cache/watches.ts';
+import { live, livenessOf, statusOf } from '../sync/live-status.ts';
 import { applyMore } from '../sync/pages.ts';
 import type { AcceptOptions, Response } from './data/response-reader.ts';
 import { hasSummary } from './data/summary-fields.ts';
@@ -60,6 +61,13 @@ export function withoutAdditions(response: Response, original: Request): Result 
   return { ...response, data: project(response.data, selectedFields(original), 'key') } as Result;
 }
 
+const notLive = statusOf(
+  new Error(
+    'Typed queries are not live, because the gateway did not reply to "extensions.quorate". Upgrade it, or make your proxy pass extensions on.',
+  ),
+  false,
+);
+
 /** Sends an operation unchanged, and asks for whole records. The response brings the models if the client lacks them. */
 export function sendOperation(call: Call): Observable<Result> {
   const { operation, forward } = call;
@@ -89,6 +97,8 @@ export function sendOperation(call: Call): Observable<Result> {
         : just(withoutAdditions(response, operation));
     models.source.noteReply(response);
     checkLiterals(models, operation);
+    if (version && response.data)
+      livenessOf(operation.client).report(notLive, models.source.hasExtension ? live : notLive);
     if (!extensionOf(response)) return passOn(models, operation, { response, version });
     if (!isTyped(models, operation)) return just(withoutAdditions(response, operation));
     return takeIn(call, { request, response, startedAt, isFresh });

@@ -8,6 +8,7 @@ import {
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isMutationOperation } from '@apollo/client/utilities';
 import { deniesUser } from '../access.ts';
+import { refreshQueries } from '../cache/refresh.ts';
 import { asError } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
 import { withExtensions, type ExtensionContext } from '../links/extension.ts';
@@ -58,6 +59,11 @@ export class Transport {
       signal?.addEventListener('abort', abort);
       subscription.add(() => signal?.removeEventListener('abort', abort));
     });
+  }
+
+  /** Shows the result of a write that an older gateway has answered without whole records. */
+  refetchQueries(): void {
+    refreshQueries(this.#client, { evicts: false });
   }
 
   /** Returns the regional level that a request to this keyspace last named, if any. */

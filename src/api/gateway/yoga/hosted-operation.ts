@@ -1,4 +1,5 @@
 import type { DocumentNode } from 'graphql';
+import { badInput } from '../../../base/errors.ts';
 import type { Api, Selection } from '../../graphql/engine.ts';
 import type { ResultStream } from '../../graphql/execution/result-stream.ts';
 import { createQuorateContext } from '../../graphql/extensions/context.ts';
@@ -72,8 +73,16 @@ export interface Params {
 export function withRequestVariable<P extends Params>(params: P, api: Api): P {
   const extension = params.extensions?.['quorate'];
   if (api === 'main' && !extension && !params.variables?.[requestVariable]) return params;
-  const value = extension ? `${api} ${JSON.stringify(extension)}` : api;
+  const value = extension ? `${api} ${textOf(extension)}` : api;
   return { ...params, variables: { ...params.variables, [requestVariable]: value } };
+}
+
+function textOf(extension: unknown): string {
+  try {
+    return JSON.stringify(extension);
+  } catch {
+    throw badInput('Extension "quorate" is nested too deeply.', 'extensions.quorate');
+  }
 }
 
 export function withoutRequestVariable(variables: Variables): Variables {

@@ -15,6 +15,7 @@ const steps: readonly Step[] = [readParts, withWholeRecords];
 export function derive(operation: Operation): Operation {
   const { document, operationName, context, models } = operation;
   const extension = context.preferences.quorate;
+  for (const member in extension) context.metrics.extensionRequests.inc({ member });
   if (!extension || !models || models.validate(document).length > 0) return operation;
   if (!getOperationAST(document, operationName)) return operation;
   return steps.reduce((last, step) => step(last, extension), { ...operation, models });

@@ -5,6 +5,7 @@ import { parseFollow, parseRead } from '../parts/part.ts';
 import { invalidMember } from './invalid-member.ts';
 import { parseCatalog, parseMeta, parseResume } from './members.ts';
 import { parsePending } from './pending.ts';
+import { parseWrites } from './writes.ts';
 
 /** Each parser gets a member of `extensions.quorate` that is present, and throws `invalidMember` for a bad one. */
 const parsers = {
@@ -18,6 +19,7 @@ const parsers = {
   meta: parseMeta,
   catalog: parseCatalog,
   resume: parseResume,
+  writes: parseWrites,
 };
 
 /** What a request asks for beyond its document. */

@@ -176,7 +176,12 @@ function untrustedError(text: string): StoreError {
   const [, name] = /\b(?:query|mutation|subscription) (\w{1,80})/.exec(text) ?? [];
   const subject = name ? `the operation "${name}"` : 'this document';
   const message = `This tenant can run only trusted documents. Pass a "documentId", or ask an operator to add the exact text of ${subject} to the trusted list.`;
-  return new StoreError('FORBIDDEN', message, { field: 'query' });
+  // An application does not have the text of the operations that its hooks send.
+  const isShown = name?.startsWith('Quorate') && text.length <= 4_096;
+  return new StoreError('FORBIDDEN', message, {
+    field: 'query',
+    ...(isShown && { document: text }),
+  });
 }
 
 /** Apollo Client matches on these exact messages and codes. */

@@ -14,8 +14,9 @@ import { StoreError } from '../../../base/errors.ts';
 import { RawJson } from '../../../base/json/raw.ts';
 import type { ResponseMeter } from '../../../security/quotas/gateway-budget.ts';
 import { withReply } from '../derived/extension.ts';
-import { selectedFields } from '../documents/selected-fields.ts';
+import { rootFieldsOf, selectedFields } from '../documents/selected-fields.ts';
 import { requestContextOf, type HostContext } from '../extensions/host-context.ts';
+import { ruleOfField } from '../field-rules.ts';
 import type { RequestContext } from '../request-context.ts';
 import { isIntrospective } from '../visible-schema.ts';
 import { fragmentsOf } from './compiled-document.ts';
@@ -142,18 +143,27 @@ export async function subscribeMetered(
   if (!(Symbol.asyncIterator in source)) return source;
   const context = requestContextOf(args.contextValue as HostContext);
   const { records, resume } = context.preferences.quorate ?? {};
+  // A custom resolver may follow a feed with a higher role than its caller's.
+  const hasCursors = resume && !isCustom({ ...args, schema });
   return mapMetered(source[Symbol.asyncIterator](), context, (rootValue, output, isClosed) => {
     const resolving = resolveEvent(rootValue, (event) => executeEvent(event, output, isClosed));
     if (!records && !resume) return resolving;
-    return resolving.then((result) => withReply(result, resume ? cursorOf(rootValue) : {}));
+    return resolving.then((result) => withReply(result, hasCursors ? cursorOf(rootValue) : {}));
   });
 }
 
-/** A model's event wraps that of the feed. A custom event has no cursor that the caller may see. */
-function cursorOf(rootValue: unknown): { cursor?: unknown } {
-  const { event = rootValue } = Object(rootValue) as Data;
-  const { __typename: type, cursor } = Object(event) as Data;
-  return /^(Entry(Changed|Left)|Feed(Bookmark|Gap))$/.test(String(type)) ? { cursor } : {};
+function isCustom({ schema, document, operationName }: ExecutionArgs): boolean {
+  const operation = getOperationAST(document, operationName);
+  return (operation ? rootFieldsOf(document, operation) : []).some(({ name }) => {
+    const field = schema.getSubscriptionType()?.getFields()[name.value];
+    return field && ruleOfField('Subscription', field)?.custom;
+  });
+}
+
+/** A model's event wraps that of the feed. */
+function cursorOf(rootValue: unknown): Data {
+  const { event = rootValue } = rootValue as Data;
+  return { cursor: (event as Data)['cursor'] };
 }
 
 /** The waits of an event for memory, in all about 10 seconds. */

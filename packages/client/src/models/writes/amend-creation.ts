@@ -70,8 +70,7 @@ export function amendCreation(
 
 /** Returns the fields of the input that an error blames, without the paths inside them. */
 function failedFields(error: unknown): string[] {
-  const fields: unknown =
-    CombinedGraphQLErrors.is(error) && error.errors[0]?.extensions?.['fields'];
-  if (!Array.isArray(fields)) return [];
+  const errors = CombinedGraphQLErrors.is(error) ? error.errors : [];
+  const fields = errors.flatMap(({ extensions }): unknown => extensions?.['fields'] ?? []);
   return fields.map((field) => String(membersOf(field)['path']).replace(/[.[].*/, ''));
 }

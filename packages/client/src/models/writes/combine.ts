@@ -4,9 +4,10 @@ import { randomId } from '../../random-id.ts';
 import { sameJson } from '../../sync/json.ts';
 import { membersOf, type Field, type Model, type Values } from '../schema/catalog.ts';
 import { coerceElements } from '../schema/values.ts';
+import { ownRequest } from './own-request.ts';
 import { Bindings, inputOf, isBound, writtenFields, type Update } from './pending-mutation.ts';
 
-/** Returns undefined unless the requests differ only in their inputs, and one input can have the effect of both. */
+/** Returns undefined unless the requests differ only in their inputs, and the document can take one input with the effect of both. */
 export function combineUpdates(model: Model, first: Update, second: Update): Update | undefined {
   const [edit, next] = [first.edits[0], second.edits[0]];
   if (first.edits.length > 1 || second.edits.length > 1) return undefined;
@@ -19,6 +20,7 @@ export function combineUpdates(model: Model, first: Update, second: Update): Upd
   const key = randomId();
   const [a, b] = [first, second].map((update) => withInput(model, update, input, key));
   if (!a || !sameJson(a, b)) return undefined;
+  if (!ownRequest({ query: parse(a.text), variables: a.variables }, first)) return undefined;
   return { ...a, edits: [{ ...next, input }] };
 }
 

@@ -3,6 +3,7 @@ import { parse, print } from 'graphql';
 import { isDenied } from '../../access.ts';
 import { hasCode, wroteNothing } from '../../errors.ts';
 import type { Api } from '../../endpoints.ts';
+import { extensionOf, lacksExtension } from '../../links/extension.ts';
 import { hasNetwork } from '../../network.ts';
 import { isTemporaryFailure } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
@@ -15,10 +16,12 @@ import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { amendCreation, updatesOf } from './amend-creation.ts';
 import { combineUpdates } from './combine.ts';
+import { ownRequest, sendEither } from './own-request.ts';
 import {
   editsOf,
   isQueueable,
   planMutation,
+  typedFieldsOf,
   type PendingMutation,
   type Update,
 } from './pending-mutation.ts';
@@ -153,6 +156,8 @@ export class ModelWrites {
     const variables = withoutReadOnlyMembers(models, current);
     const draftIds = renamed(draftIdsOf(context), this.#renamings);
     const planned = planMutation({ ...request, variables }, context['headers'], draftIds);
+    // With a custom field, the mutation is sent once and unchanged, so its effect cannot be predicted.
+    if (typedFieldsOf(models, request).includes(false)) planned.edits = [];
     const fitted = fitIds(models.catalog, models.author.id, planned);
     // The second pass reaches the IDs that are literals of the document.
     const renamings = [...this.#renamings, ...(fitted?.renamings ?? [])];
@@ -210,8 +215,11 @@ export class ModelWrites {
     const isOffline = this.#deps.outbox.state.isOffline || !hasNetwork();
     const { original } = mutation;
     const request = original && { query: parse(original.text), variables: original.variables };
-    const seemsCustom = () => request !== undefined && !isQueueable(this.#models.catalog, request);
-    if (!source.current || seemsCustom() || (isOffline && mutation.uncertainSince === undefined))
+    const seemsCustom = () =>
+      request !== undefined &&
+      (mutation.edits.length === 0 || !isQueueable(this.#models.catalog, request));
+    const isUnknown = !source.current || source.hasExtension === undefined;
+    if (isUnknown || seemsCustom() || (isOffline && mutation.uncertainSince === undefined))
       await source.refresh();
     const callers = this.#callers.get(mutation);
     if (callers) callers.isSealed = true;
@@ -221,6 +229,8 @@ export class ModelWrites {
 
   #isTemporary(error: unknown, mutation: PendingMutation): boolean {
     if (this.#custom.has(mutation)) return false;
+    // An older gateway that requires trusted documents takes neither form, so the write waits for an upgraded one.
+    if (lacksExtension(error)) return true;
     return isTemporaryFailure(error, this.#deps.identity) || refusesChosenId(error, mutation);
   }
 
@@ -343,8 +353,8 @@ export class ModelWrites {
       if (doubtful.some(({ id }) => id === renaming.from)) await this.#checkUnapplied(renaming);
     this.#renamings.push(...renamings);
     const rename = (target: PendingMutation, { text, variables }: Fitted['request']): boolean => {
-      const { edits, parts, rest } = target;
-      const before = { text, variables, edits, parts, rest };
+      const { source, edits, parts, rest } = target;
+      const before = { text, variables, source, edits, parts, rest };
       const after = renamed(before, renamings);
       Object.assign(target, after);
       return after !== before;
@@ -389,9 +399,8 @@ export class ModelWrites {
     return this.queue.transmit(mutation, {
       isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
       send: async ({ quorateOnRetry }) => {
-        const request = otherApi ? { query, variables } : models.extend({ query, variables });
         const startedAt = data.tick();
-        const response = await exchange(transport, request, {
+        const context = {
           headers,
           ...this.#callers.get(mutation)?.first.context,
           quorateOnRetry: (error: unknown) => {
@@ -400,10 +409,21 @@ export class ModelWrites {
           },
           quorateApi: otherApi,
           quorateIsRepeatable: true,
-        });
+        };
+        const stored = { query, variables };
+        const forms = {
+          stored,
+          own: ownRequest(stored, mutation),
+          hasExtension: models.source.hasExtension === true,
+        };
+        const response = await sendEither(forms, (request) =>
+          exchange(transport, otherApi ? request : models.extend(request), context),
+        );
         if (!response.data) throw errorsOf(response);
         return () => {
-          if (!otherApi) models.accept(request, response, { kind: 'write', startedAt });
+          if (otherApi) return response;
+          if (extensionOf(response)) models.accept(stored, response, { kind: 'write', startedAt });
+          else transport.refetchQueries();
           return response;
         };
       },
@@ -456,8 +476,8 @@ export class ModelWrites {
   }
 }
 
-function updateOf({ text, variables, edits }: PendingMutation): Update {
-  return { text, variables, edits };
+function updateOf({ text, variables, source, edits }: PendingMutation): Update {
+  return { text, variables, source, edits };
 }
 
 /** Runs the application's function in its own microtask, so that its exception cannot fail the mutation. */

@@ -27,6 +27,7 @@ import {
 } from '../documents/selections.ts';
 import { membersOf, type ModelCatalog, type Values, type WriteKind } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
+import { digestOf } from './generated-id.ts';
 
 /**
  * A typed mutation that no gateway has confirmed yet. It is stored as JSON, so its property names are part of the
@@ -51,6 +52,8 @@ export interface Update {
   /** The document and variables, with the generated IDs and idempotency keys. */
   text: string;
   variables: Values;
+  /** The application's document. Earlier releases did not store it. */
+  source?: string | undefined;
   edits: readonly RecordEdit[];
 }
 
@@ -81,13 +84,13 @@ const writeArguments = ['id', 'input', 'expectedId', 'context', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
 
 /**
- * Returns whether a mutation belongs in the outbox. A field that the catalog lacks may come from a later push, so its
- * shape decides until the queue has asked a gateway.
+ * Returns for each field of a mutation whether it writes a record. One that the catalog lacks may come from a later
+ * push, so its shape decides until the queue has asked a gateway.
  */
-export function mayWriteRecords(
+export function typedFieldsOf(
   { catalog, source, api }: Pick<UserModels, 'catalog' | 'source' | 'api'>,
   request: Request,
-): boolean {
+): boolean[] {
   const isGenerated = ({ name, args, fields: selected }: Selected): boolean => {
     if (catalog.root('mutation', name)) return true;
     if (source.isCustom(name)) return false;
@@ -104,7 +107,7 @@ export function mayWriteRecords(
       selected.every(isPayload)
     );
   };
-  return writtenFields(request).some(isGenerated);
+  return writtenFields(request).map(isGenerated);
 }
 
 /**
@@ -120,10 +123,8 @@ export function planMutation(
   const bindings = new Bindings(variables);
   const transaction = transactionOf(request.query);
   if (transaction) bindings.addKey(transaction, transactionKey, timeOrderedKey);
-  // A mutation with any other field is sent as it is, but its edits are shown and keep their order.
-  const fields = writtenFields({ query: request.query, variables }).filter(({ name }) =>
-    generatedName.test(name),
-  );
+  const fields = writtenFields({ query: request.query, variables });
+  const mutationId = mutationIdPrefix + randomId();
   const madeAt = new Date().toISOString();
   const edits = fields.map(({ name, key, args, node }): RecordEdit => {
     const [, prefix, model = ''] = generatedName.exec(name) ?? [];
@@ -134,7 +135,7 @@ export function planMutation(
       | number
       | null
       | undefined;
-    const id = String(given ?? timeOrderedId());
+    const id = String(given ?? timeOrderedId(idSeedOf(mutationId, key)));
     if (!transaction) bindings.addKey(node, key, kind === 'create' ? timeOrderedKey : randomId);
     const isDraft = (given ?? undefined) === undefined || draftIds.includes(id);
     if (kind === 'create' && isDraft && args['input'])
@@ -145,7 +146,8 @@ export function planMutation(
     ([name]) => name.toLowerCase() === 'quorate-consistency',
   );
   return {
-    id: mutationIdPrefix + randomId(),
+    id: mutationId,
+    source: print(request.query),
     createdAt: nextCreatedAt(),
     text: print(bindings.applyTo(request.query)),
     variables: bindings.variables,
@@ -156,24 +158,34 @@ export function planMutation(
 }
 
 /** Returns a field's input as plain JSON, with every digit of its numbers. */
-export function inputOf({ arguments: args = [] }: FieldNode, variables: Values): Values {
+export function inputOf(node: FieldNode, variables: Values): Values {
+  return membersOf(exactArguments(node, variables)['input']);
+}
+
+export function exactArguments(
+  { arguments: args = [] }: FieldNode | DirectiveNode,
+  variables: Values,
+): Values {
   const valueOf = (node: ValueNode): unknown => {
     if (node.kind === Kind.INT || node.kind === Kind.FLOAT) return parseExact(node.value);
     if (node.kind === Kind.LIST) return node.values.map(valueOf);
     if (node.kind !== Kind.OBJECT) return valueFromASTUntyped(node, variables);
     return Object.fromEntries(node.fields.map(({ name, value }) => [name.value, valueOf(value)]));
   };
-  const input = args.find(({ name }) => name.value === 'input')?.value;
-  return parseExact(JSON.stringify(membersOf(input && valueOf(input)))) as Values;
+  const values = args.map(({ name, value }) => [name.value, valueOf(value)]);
+  return parseExact(JSON.stringify(Object.fromEntries(values))) as Values;
 }
 
 let lastIdTime = 0;
 let lastKeyTime = 0;
 
+/** A gateway takes an ID that the document has no place for only if it ends with the hash of a seed. */
+export const idSeedOf = (mutationId: string, key: string): string => `${mutationId}/${key}`;
+
 /** Returns a UUIDv7, as a gateway would. The 8 bits after its time count up, so one tab's IDs sort by creation. */
-function timeOrderedId(): string {
+function timeOrderedId(seed: string): string {
   lastIdTime = Math.max(Date.now() * 256, lastIdTime + 1);
-  return uuidV7(lastIdTime);
+  return uuidV7(lastIdTime, randomId().slice(0, 2) + digestOf(seed));
 }
 
 /** A `@generated` ID takes only the milliseconds of its key, so each key gets a later one. */
@@ -183,18 +195,20 @@ function timeOrderedKey(): string {
 }
 
 /** `ticks` counts 256ths of a millisecond. */
-function uuidV7(ticks: number): string {
+function uuidV7(ticks: number, random = randomId()): string {
   const time = ticks.toString(16).padStart(14, '0');
-  const random = randomId();
   const variant = (8 + (parseInt(random.charAt(0), 16) % 4)).toString(16);
   const groups = [time.slice(0, 8), time.slice(8, 12), `7${time.slice(12)}${random.charAt(1)}`];
   return [...groups, variant + random.slice(2, 5), random.slice(5, 17)].join('-');
 }
 
-const transactionKey = '@transaction';
+export const transactionKey = '@transaction';
 
 /** Returns whether the client, and not the application, gave an argument its value. */
-export function isBound({ arguments: args = [] }: FieldNode, argument: string): boolean {
+export function isBound(
+  { arguments: args = [] }: FieldNode | DirectiveNode,
+  argument: string,
+): boolean {
   const value = args.find(({ name }) => name.value === argument)?.value;
   return value?.kind === Kind.VARIABLE && /^quorate\d/.test(value.name.value);
 }

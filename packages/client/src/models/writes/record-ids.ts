@@ -6,6 +6,7 @@ import type { RecordEdit } from '../data/edits.ts';
 import { argumentsOf } from '../documents/selections.ts';
 import { membersOf, type Model, type ModelCatalog, type Values } from '../schema/catalog.ts';
 import { digestOf, generatedId, prefixOf } from './generated-id.ts';
+import { asWritten, inputNodeOf } from './own-request.ts';
 import {
   Bindings,
   isBound,
@@ -58,7 +59,12 @@ export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fit
       continue;
     }
     const idempotencyKey = String(argumentsOf(transaction ?? node, variables)['idempotencyKey']);
-    const to = generatedId(model, { user, idempotencyKey, alias: transaction && key, input });
+    const to = generatedId(model, {
+      user,
+      idempotencyKey,
+      alias: transaction && key,
+      input: asWritten(input, ownInput(update, index)),
+    });
     bindings.set(key, 'expectedId', 'ID', to);
     renamings.push({ model: model.name, from: edit.id, to });
   }
@@ -68,6 +74,10 @@ export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fit
     request: { text, variables: bindings.variables },
     renamings: renamings.filter(({ from, to }) => from !== to),
   };
+}
+
+function ownInput({ text, source = text, variables }: Update, index: number) {
+  return inputNodeOf(writtenFields({ query: parse(source), variables })[index]?.node);
 }
 
 /**
@@ -86,6 +96,7 @@ function chosenId(
 function withPrefix(id: string, prefix: string): string {
   if (id.startsWith(prefix)) return id;
   const rest = isUuid(id) ? id : id.replace(/^[\da-f]{8}-/, '');
+  if (rest !== id) return prefix + rest;
   return prefix + rest.slice(0, -12) + digestOf(id).slice(0, 12);
 }
 

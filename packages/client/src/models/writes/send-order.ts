@@ -120,7 +120,7 @@ export class SendOrder {
       written: edits.map(({ id }) => id),
       named: new Set(edits.flatMap(({ id, input }) => [id, ...textsIn(input)])),
       referenced: new Set(records.flatMap((record) => textsIn(record?.value))),
-      isOpaque: records.includes(undefined),
+      isOpaque: edits.length === 0 || records.includes(undefined),
     };
     this.#footprints.set(mutation.edits, footprint);
     return footprint;

@@ -3,6 +3,7 @@ import type { CompiledSchema } from '../../../../data/models/model.ts';
 import { rootFields } from '../../../../data/models/names.ts';
 import type { Call } from '../../../../data/service/store.ts';
 import { startsSession } from '../../consistency-options.ts';
+import { withAdditions } from '../../derived/writes.ts';
 import type { RequestContext } from '../../request-context.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import type { RootField } from '../root-field.ts';
@@ -36,9 +37,10 @@ export function mutationResolvers({ models }: CompiledSchema): readonly RootFiel
 
 function writeRecord(
   mutation: TypedMutation,
-  args: MutationArguments,
+  given: MutationArguments,
   { call, context, info }: { call: Call; context: RequestContext; info: GraphQLResolveInfo },
 ): Promise<RecordResult> {
+  const args = withAdditions(given, String(info.path.key), context.preferences.quorate?.writes);
   const idempotencyKey = orUndefined(args.idempotencyKey);
   const generateId: GenerateId = (creation) =>
     newRecordId(context, { ...creation, shape: mutation.model.shape, idempotencyKey });

@@ -1,6 +1,7 @@
 import { getArgumentValues, type FieldNode, type GraphQLResolveInfo } from 'graphql';
 import { badInput, phrase, StoreError } from '../../../../base/errors.ts';
 import type { Call, TransactionWrite } from '../../../../data/service/store.ts';
+import { withAdditions } from '../../derived/writes.ts';
 import { selectedFields } from '../../documents/selected-fields.ts';
 import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
 import type { RequestContext } from '../../request-context.ts';
@@ -45,7 +46,9 @@ async function runTransaction(
   request: TransactionRequest,
 ): Promise<ReadonlyMap<string, RecordResult>> {
   const { context, info, call } = request;
-  const idempotencyKey = transactionIdempotencyKey(info);
+  const given = { idempotencyKey: transactionIdempotencyKey(info) ?? null };
+  const { writes } = context.preferences.quorate ?? {};
+  const idempotencyKey = orUndefined(withAdditions(given, '@transaction', writes).idempotencyKey);
   const steps = planSteps(request, idempotencyKey);
   const args = { checks: [], writes: steps.map(({ write }) => write), idempotencyKey };
   const { entries, receipt, session, writeId } = await context.store
@@ -72,7 +75,7 @@ function planSteps(request: TransactionRequest, idempotencyKey: string | undefin
       authorizeKeyspace(context.principal, model);
       const generateId: GenerateId = (creation) =>
         newRecordId(context, { ...creation, shape, idempotencyKey, alias });
-      const args = argumentsOf(node, info);
+      const args = argumentsOf(node, alias, request);
       const write = planWrite(
         mutation,
         { ...args, idempotencyKey: idempotencyKey ?? null },
@@ -97,10 +100,15 @@ function rootFieldNodes(info: GraphQLResolveInfo): ReadonlyMap<string, FieldNode
   return new Map(nodes);
 }
 
-function argumentsOf(node: FieldNode, info: GraphQLResolveInfo): MutationArguments {
+function argumentsOf(
+  node: FieldNode,
+  alias: string,
+  { info, context }: TransactionRequest,
+): MutationArguments {
   const definition = info.parentType.getFields()[node.name.value];
   if (!definition) throw new Error(`the schema has no mutation ${node.name.value}`);
-  const args: MutationArguments = getArgumentValues(definition, node, info.variableValues);
+  const given: MutationArguments = getArgumentValues(definition, node, info.variableValues);
+  const args = withAdditions(given, alias, context.preferences.quorate?.writes);
   if (orUndefined(args.idempotencyKey) === undefined) return args;
   const message = 'A transaction has one idempotency key. Move it to @transaction(idempotencyKey).';
   throw badInput(message, 'idempotencyKey');
