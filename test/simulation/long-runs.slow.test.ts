@@ -15,7 +15,10 @@ test.each(withoutMoves)('$name holds on a second seed', ({ name }) =>
   expectNoViolation(name, runSeed + 1),
 );
 
-test('a seed determines a run through the policy layer', async () => {
-  const run = () => runScenario(scenarioNamed('ownership'), { seed: runSeed, trace: 'hash' });
+test.each([
+  ['the policy layer', 'ownership'],
+  ['the real client', 'live-pages'],
+])('a seed determines a run through %s', async (_, name) => {
+  const run = () => runScenario(scenarioNamed(name), { seed: runSeed, trace: 'hash' });
   expect((await run()).traceHash).toBe((await run()).traceHash);
 });

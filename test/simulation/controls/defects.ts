@@ -39,8 +39,8 @@ export interface Defects {
   readonly userFeed?: (feed: Feed) => Feed;
   /** Replaces the clock by which the access rules of subscriptions tell the time. */
   readonly userFeedClock?: (clock: Clock) => Clock;
-  /** Rewrites the body of each request of the real client. */
-  readonly browserRequest?: (body: string) => string;
+  /** Rewrites the body of each HTTP response to the real client. */
+  readonly response?: (body: string) => string;
   /** Overrides what a gateway's feed knows about placement. */
   readonly feedTopology?: (real: Required<Pick<FeedDeps, 'placementOf'>>) => Partial<FeedDeps>;
   /** Overrides store options, for example to disable a consensus rule. */

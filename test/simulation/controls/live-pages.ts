@@ -47,4 +47,27 @@ export const livePageControls: readonly Control[] = [
       }),
     }),
   },
+  {
+    name: "time stands still for the rules of a user's feed",
+    scenario,
+    violation: /^page \w*Offers/,
+    defects: () => ({
+      userFeedClock(clock) {
+        const startMs = clock.nowMs();
+        return { ...clock, nowMs: () => startMs };
+      },
+    }),
+  },
+  {
+    name: "a user's feed does not say that it has stalled",
+    scenario,
+    violation: /^nobody is told/,
+    defects: () => dropping(({ isStalled }) => isStalled),
+  },
+  {
+    name: 'a count claims to include none of the pending records',
+    scenario,
+    violation: /^a count of the user's own records/,
+    defects: () => ({ response: (body) => body.replaceAll(/"records":\[.*?]/g, '"records":[]') }),
+  },
 ];

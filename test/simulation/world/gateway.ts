@@ -43,6 +43,9 @@ function countingHits(world: World): typeof metrics {
     readCacheLookups,
     writePaths,
     scanChecks: { inc: ({ result }) => countPath(`scan ${result}`) },
+    extensionRequests: { inc: ({ member }) => countPath(`extension ${member}`) },
+    viewEvents: { inc: ({ kind }) => countPath(`view ${kind}`) },
+    parts: { inc: ({ outcome }, count) => countPath(`part ${outcome}`, count) },
     indexBuildAgreements,
     readCacheSizes: new Set(),
   };

@@ -15,6 +15,7 @@ import type { World } from '../../world/world.ts';
 import { geographyOf, initialCopies } from '../regions/geography.ts';
 import { Application } from './application.ts';
 import { crossRetries, raceCascade, strandMove } from './episodes.ts';
+import { openLivePage } from './live-page.ts';
 import { addKeepsake, importOf, readInEveryWay, repeatWrite, work } from './operations.ts';
 import type { Stage } from './schema.ts';
 import { SimulatedDriver, tenant } from './simulated-driver.ts';
@@ -134,6 +135,7 @@ export async function secondPhase(
   run.purged = await purgeTombstones(world, app);
   const next = new Team(app);
   await next.fill(1);
+  const closePage = openLivePage(world, app.driver);
   await before();
   await withFaults(world, [work(next, stepsPerPhase), restore(run), ...alongside()]);
   await new Moves(world).settle();
@@ -141,6 +143,7 @@ export async function secondPhase(
   // About one seed in 500 draws no retry.
   if (activityOf(app.history).get('repeated writes') === 0) await repeatWrite(next);
   await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
+  world.problems.push(...(await closePage()));
 }
 
 export const applicationOf = (world: World): Application => runs.get(world)!.app;

@@ -42,6 +42,7 @@ const isOpen = 'isDone: { eq: false }';
 const forward = `first: $size, after: $after) { ${rows} pageInfo { hasNextPage endCursor } }`;
 const backward = `last: $size, before: $before) { ${rows} pageInfo { hasPreviousPage startCursor } }`;
 
+// Queries with the same list and page size share the rows of a `fetchMore`, so no fixed list here equals a paged one.
 // prettier-ignore
 export const queries: readonly Query[] = [
   query('TasksByIndex', ['Task'], `tasksByBoard(boardId: $board, first: 30) { ${rows} }`),
@@ -54,11 +55,13 @@ export const queries: readonly Query[] = [
   query('UnindexedWindow', ['Task'], `tasks(where: { ${isOpen} }, orderBy: { rank: DESC }, ${forward}`),
   query('SecondPage', ['Task'], `tasks(orderBy: { rank: ASC }, offset: 2, first: 2) { ${rows} }`),
   query('TaskSums', ['Task'], `tasks(where: { ${onBoard} }) { totalCount aggregate { sum { rank } } }`),
+  query('TaskGroups', ['Task'], `tasks(where: { ${isOpen} }) { totalCount(upTo: 4) groups(by: [boardId]) { key { boardId } count } }`),
+  query('EitherTasks', ['Task'], `tasks(where: { or: [{ id: { eq: $task } }, { not: { rank: { gt: 3 } } }] }, ${backward}`),
   query('OneTask', ['Task'], `task(id: $task) { ${row} board { id rank } }`),
   query('TasksOfOpenBoards', ['Task'], `tasks(where: { board: { ${isOpen} } }, first: 30) { totalCount ${rows} }`),
   query('BoardsWithUrgentTasks', ['Task'], `boards(where: { tasks: { some: { rank: { lt: 3 }, ${isOpen} } } }, first: 5) { ${rows} }`),
   query('BoardsWithTasks', ['Task'], `boards(first: 5) { nodes { ${row} tasks(first: 2) { totalCount ${rows} } } }`),
-  query('OneBoard', ['Task', 'Message'], `board(id: $board) { ${row} tasks(where: { ${isOpen} }, first: 3) { ${rows} } messages(last: 2) { totalCount ${rows} } }`),
+  query('OneBoard', ['Task', 'Message'], `board(id: $board) { ${row} tasks(where: { ${isOpen} }, first: 3) { ${rows} } messages(last: 3) { totalCount ${rows} } }`),
   query('Chat', ['Message'], `messagesByBoard(boardId: $board, ${backward}`),
   query('OpenMessages', ['Message'], `messages(where: { ${onBoard}, ${isOpen} }, first: 30) { ${rows} }`),
   query('Notes', ['Note'], `notes(first: 30) { ${rows} }`),

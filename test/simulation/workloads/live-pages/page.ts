@@ -48,6 +48,10 @@ export class Page {
     };
   }
 
+  get level(): string | undefined {
+    return this.#options.variables.level;
+  }
+
   /** The rows that are shown afterwards must stay loaded, unless pending edits may have added some. */
   fetchMore(hasPendingEdits: () => boolean): void {
     const info = this.#data?.result?.pageInfo;

@@ -18,9 +18,6 @@ import { Records, timedMs, users } from './records.ts';
 import { models, schemaOf, type Model } from './schema.ts';
 import { Visitor } from './visitor.ts';
 
-/** Checks that the product does not pass yet. */
-const isOn = (name: string) => process.env['LIVE_PAGES']?.includes(name);
-
 /** After a fault, the client may be in its longest backoff. */
 const reconnectMs = 40_000;
 /** The time in which a live page must catch up, and in which the user must learn that it cannot. */
@@ -43,11 +40,10 @@ export class Site {
   constructor(world: World) {
     this.#world = world;
     this.#random = world.randomFor('site');
-    const usable = allQueries.filter((query) => isOn('time') || !query.models.includes('Offer'));
-    const queries = Array.from({ length: 4 }, () => this.#pick(usable));
+    const queries = Array.from({ length: 4 }, () => this.#pick(allQueries));
     const { regions } = world.options;
     this.#models = queries.flatMap((query) => query.models);
-    const isTrusted = this.#chance(0.3) && isOn('trusted');
+    const isTrusted = this.#chance(0.3);
     this.#isQuotaLow = this.#chance(0.1);
     this.#driver = new SimulatedDriver(world, {
       policy: isTrusted ? trustOnly(queries, this.#models) : undefined,
@@ -71,7 +67,7 @@ export class Site {
     return [
       ...this.#findings,
       ...this.#records.secrets.violations,
-      ...this.#visitors.flatMap((visitor) => (isOn('counts') ? visitor.inexactCounts() : [])),
+      ...this.#visitors.flatMap((visitor) => visitor.inexactCounts()),
     ];
   }
 
@@ -167,12 +163,16 @@ export class Site {
   async #obstruct(): Promise<void> {
     const world = this.#world;
     world.note('round with an obstacle starts');
-    if (this.#chance(0.3) || !isOn('stall'))
-      for (const { browser } of this.#visitors) browser.block('sockets');
-    else for (const { id } of world.servers) world.network.cut(world.gateways[1]!.name, id);
-    await this.#repeat(6, 100, () => this.#write('ALL', 0));
+    let pages = this.#pages;
+    if (this.#chance(0.3)) for (const { browser } of this.#visitors) browser.block('sockets');
+    else if (world.options.regions) {
+      world.network.cutRegion('us', 'both');
+      // A weaker level promises nothing about the other region's writes.
+      pages = pages.filter(({ level }) => level === 'QUORUM');
+    } else for (const { id } of world.servers) world.network.cut(world.gateways[1]!.name, id);
+    await this.#repeat(6, 100, () => this.#write('QUORUM', 0));
     await world.sleep(1_000);
-    const stale = await awaitPages(this.#driver, this.#pages, reportMs, isReported);
+    const stale = await awaitPages(this.#driver, pages, reportMs, isReported);
     this.#findings.push(...stale.map((sentence) => `nobody is told that ${sentence}`));
     countPath('pages reported as not live', this.#pages.filter(isReported).length);
     for (const { browser } of this.#visitors) browser.block('nothing');

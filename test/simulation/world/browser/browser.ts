@@ -87,8 +87,7 @@ export class Browser {
   }
 
   async fetch(path: string, init: RequestInit) {
-    const { browserRequest = (text) => text } = this.#world.options.defects;
-    const body = browserRequest(this.#withOwnKeyTimes(init.body as string));
+    const body = this.#withOwnKeyTimes(init.body as string);
     const { gateway, transports, note } = this.#route('request');
     const travel = async (): Promise<void> => {
       await this.#world.sleep(this.#delayMs());
@@ -101,7 +100,8 @@ export class Browser {
       this.#options.onText?.(response.text);
       await travel();
       note(`gets ${response.text}`);
-      return { ...response, text: async () => response.text };
+      const text = this.#world.options.defects.response?.(response.text) ?? response.text;
+      return { ...response, text: async () => text };
     } catch (cause) {
       note(`fails: ${String(cause)}`);
       throw new TypeError('fetch failed', { cause });
