@@ -129,6 +129,12 @@ describe('under random delays, outages and reloads', () => {
   });
 });
 
+test('a quiet page makes no request for its counts but its own query', async () => {
+  await open(`{ projects { nodes { tasks { totalCount } } } ${paged.slice(1)}`);
+  await pass(60_000);
+  expect(world.network.requests).toHaveLength(1);
+});
+
 test('a first count is repeated if a write overlaps it', async () => {
   const { client } = await open('{ projects { nodes { id } } }', () => 0);
   world.network.fate = (request) => (isWrite(request) ? { responseMs: 5_000 } : { requestMs: 300 });

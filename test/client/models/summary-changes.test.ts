@@ -45,3 +45,26 @@ test.each([
     expect(pending).toMatchObject(await world.run('ann', text));
   }
 });
+
+test('the reported values of loaded rows have the form in which the client holds them', async () => {
+  const values = {
+    at: '2027-01-02T03:04:05+01:00',
+    day: '2027-01-02',
+    big: '9007199254740993',
+    price: '1.50',
+    ratio: 0.1,
+  };
+  const item =
+    'type Item @model { id: ID!  at: DateTime  day: Date  big: BigInt  price: Decimal  ratio: Float  kind: Int! @default(value: 3) }';
+  world = await createTypedWorld(['ann'], 1, sdl + item);
+  const client = world.connect();
+  const text = `{ items(first: 1) { nodes { id } aggregate { sum { big price ratio kind } }
+    groups(by: [at, day, big, price]) { key { at day big price } count } } }`;
+  for (const id of 'abc') await world.run('ann', create, { input: { id, ...values } });
+  const page = world.query(client, text);
+  await pass();
+  await world.run('ann', create, { input: { id: 'd', ...values } });
+  await pass(5_000);
+  expect(world.network.requests.at(-1).extensions.quorate.pending.Item).toContain('a');
+  expect(page.now.data).toMatchObject(await world.run('ann', text));
+});

@@ -1,10 +1,9 @@
 /** Names records, lists and summaries as parts of the application's own queries, so that no other document is sent. */
-import { canonicalStringify } from '@apollo/client/utilities';
 import { removeDirectivesFromDocument } from '@apollo/client/utilities/internal';
 import { Kind, type DocumentNode } from 'graphql';
 import { isExactNumber } from '../../exact-json.ts';
 import { quorumCovering, type RereadLevel } from '../../links/named-level.ts';
-import { summaryFields, upToOf } from '../data/summary-fields.ts';
+import { summaryFields, leavesOf, upToOf } from '../data/summary-fields.ts';
 import type { Request, Selected } from '../documents/selections.ts';
 import type { Model, ModelCatalog, Values } from '../schema/catalog.ts';
 import { argumentName, type ListSpec } from '../schema/list-spec.ts';
@@ -109,12 +108,6 @@ export function distinctSites(sites: readonly Site[]): Site[] {
     return seen.size > size;
   });
   return distinct.length > 0 ? distinct : sites.slice(0, 1);
-}
-
-function leavesOf(fields: readonly Selected[]): string[] {
-  return fields.flatMap(({ name, args, fields: inner }) =>
-    ['', ...leavesOf(inner)].map((leaf) => name + canonicalStringify(args) + leaf),
-  );
 }
 
 /** Returns whether a connection selects more than a summary. */
