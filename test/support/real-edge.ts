@@ -9,7 +9,7 @@ import { generousTimeouts } from './timeouts.ts';
 export interface RealEdge extends Edge {
   readonly cluster: TestCluster;
   /** Starts another gateway over the same replicas. */
-  another(overrides?: Partial<ConfigInput>): Promise<Edge>;
+  another(overrides?: Partial<ConfigInput>, own?: Partial<GatewayOptions>): Promise<Edge>;
 }
 
 /** Starts three databases and a gateway like `quorate dev`, with tenant `demo` and keyspaces `demo` and `profiles`. */
@@ -22,12 +22,13 @@ export async function startRealEdge(
 ): Promise<RealEdge> {
   const cluster = await startTestCluster({ shared });
   const gateways: Edge[] = [];
-  const another = async (overrides: Partial<ConfigInput> = {}): Promise<Edge> => {
+  const another = async (overrides: Partial<ConfigInput> = {}, own = {}): Promise<Edge> => {
     const gateway = await startGateway({
       config: configFor(cluster, { ...changes, ...overrides }),
       log: silentLog,
       mode: 'dev',
       ...options,
+      ...own,
     });
     const edge = { ...addresses(gateway.port), close: () => gateway.drain() };
     gateways.push(edge);

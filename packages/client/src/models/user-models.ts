@@ -23,7 +23,7 @@ import { WholeRecords } from './documents/whole-records.ts';
 import { selectedFields, type Request, type Selected } from './documents/selections.ts';
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
-import { pathToModel, type Site } from './live/parts.ts';
+import { pathToRecord, type Site } from './live/parts.ts';
 import { membersOf, type ModelCatalog, type Values } from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 
@@ -149,15 +149,19 @@ export class UserModels implements PolicySource {
     return reader.records;
   }
 
-  /** Returns a field through which any record of a model can be read, preferably of a query that is shown. */
-  siteOf(model: string): Site | undefined {
+  /** Returns a field through which a record can be read, preferably of a query that is shown. */
+  siteOf(record: RecordState<Values>): Site | undefined {
     const watched = (isLoaded: boolean) =>
       [...this.#deps.watches.all]
         .filter(({ query, isEstablished }) => query && isEstablished === isLoaded)
         .map(({ options }) => ({ query: options.query, variables: membersOf(options.variables) }));
-    for (const request of [...watched(true), this.#lastQueries.get(model), ...watched(false)]) {
-      const path = request && pathToModel(this.catalog, model, selectedFields(request));
-      if (path) return { request, path };
+    for (const request of [
+      ...watched(true),
+      this.#lastQueries.get(record.collection),
+      ...watched(false),
+    ]) {
+      const path = request && pathToRecord(this.catalog, record, selectedFields(request));
+      if (path) return { request, path, id: record.id };
     }
     return undefined;
   }

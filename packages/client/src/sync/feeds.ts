@@ -1,6 +1,6 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { backoffMs, withJitter } from '../backoff.ts';
-import { asError } from '../errors.ts';
+import { asError, hasCode } from '../errors.ts';
 import { feedRetryAfterMs } from '../links/resume-policy.ts';
 import { scheduleRetry } from '../network.ts';
 import type { ListState } from './list-state.ts';
@@ -22,17 +22,21 @@ interface Plan<Value> {
   readonly followers: Follower<Value>[];
 }
 
+interface OwnDeps<Value> extends FeedDeps<Value> {
+  readonly retry: (feed: Feed<Value>) => void;
+}
+
 const backoff = { firstMs: 250, maxMs: 15_000 };
 
 /** Opens the subscriptions that live queries need, shares them, and closes the others. */
 export class Feeds<Value> {
-  readonly #deps: FeedDeps<Value>;
+  readonly #deps: OwnDeps<Value>;
   #open = new Map<string, Feed<Value>>();
   /** The live feeds that have no followers, oldest first. */
   readonly #lingering = new Map<string, { feed: Feed<Value>; untilMs: number }>();
 
   constructor(deps: FeedDeps<Value>) {
-    this.#deps = deps;
+    this.#deps = { ...deps, retry: (feed) => this.#retry(feed) };
   }
 
   /** Returns the feeds that have followers. */
@@ -80,6 +84,17 @@ export class Feeds<Value> {
     for (const feed of this.#open.values()) feed.close();
     this.#open.clear();
     this.#trim(0);
+  }
+
+  /** Feeds that failed together start together, to share a subscription again, unless one of them may be the cause. */
+  #retry(feed: Feed<Value>): void {
+    const { phase, error } = feed;
+    feed.start();
+    if (!this.#deps.source.readsAtStart) return;
+    if (hasCode(error, 'BAD_USER_INPUT') || hasCode(error, 'FORBIDDEN')) return;
+    for (const other of this.#open.values())
+      if (other.phase === phase && (phase === 'disconnected' || other.error === error))
+        other.start();
   }
 
   #trim(maxLingering: number): void {
@@ -134,11 +149,11 @@ export class Feed<Value> {
   error: Error | undefined;
   /** Why the open subscription delivers nothing for now. */
   stall: Error | undefined;
-  readonly #deps: FeedDeps<Value>;
+  readonly #deps: OwnDeps<Value>;
   #failures = 0;
   #stop = (): void => undefined;
 
-  constructor(deps: FeedDeps<Value>, { target, followers }: Plan<Value>, signature: string) {
+  constructor(deps: OwnDeps<Value>, { target, followers }: Plan<Value>, signature: string) {
     this.#deps = deps;
     this.followers = followers;
     this.signature = signature;
@@ -185,7 +200,7 @@ export class Feed<Value> {
     // While a gateway refuses the feed, each attempt is followed by a read, so its followers are polled.
     if (this.phase === 'refused') this.#requireRead();
     const delayMs = feedRetryAfterMs(error) + withJitter(backoffMs(this.#failures++, backoff));
-    this.#stop = scheduleRetry(delayMs, () => this.start());
+    this.#stop = scheduleRetry(delayMs, () => this.#deps.retry(this));
     this.#deps.onChange();
   }
 

@@ -150,7 +150,7 @@ export class Rereads<Value> {
     const due = records.filter((record) => {
       if ((this.#verifying.get(record) ?? 0) > record.doubtedAt) return false;
       if (record.verifyAfterMs > Date.now()) this.#deps.schedule(record.verifyAfterMs);
-      return record.verifyAfterMs <= Date.now();
+      return record.verifyAfterMs <= Date.now() && this.#deps.source.canRead?.(record) !== false;
     });
     for (const [collection, batch] of byCollection(due))
       if (!this.#running.has(collection) && !this.#waiting.has(collection))

@@ -42,6 +42,8 @@ export interface Source<Value> {
   readonly readsAtStart: boolean;
   /** How long and up to how many feeds stay open after their last follower, in case the user returns to its page. */
   readonly linger?: { readonly ms: number; readonly maxFeeds: number };
+  /** A record that cannot be read for now stays in doubt. Default: true. */
+  canRead?(record: RecordState<Value>): boolean;
   /** Reads records at a quorum. */
   readRecords(collection: string, records: readonly RecordState<Value>[]): Promise<void>;
   /** Reads the page of `list` that `spec` describes. */

@@ -5,6 +5,7 @@ import {
   getNamedType,
   getOperationAST,
   getVariableValues,
+  Kind,
   OperationTypeNode,
   type FieldNode,
   type GraphQLField,
@@ -92,7 +93,7 @@ export function createLocator(operation: TypedOperation): (part: Part, at: numbe
     const found = locate(part, tree, models);
     if (!found)
       throw refuse(
-        `Part ${at} needs the "path" of a field that selects its ${part.kind}, and an "id" unless it is a root list.`,
+        `Part ${at} needs the "path" of a field that selects its ${part.kind}, and an "id" that the query allows, unless it is a root list.`,
       );
     const summaryArguments = found.summary?.map(({ args }) => args);
     chars += stringifyResult([found.own, found.where, found.orderBy, summaryArguments]).length;
@@ -147,10 +148,20 @@ function locate(part: Part, tree: Tree, models: readonly Model[]): Found | undef
   }
   if (!site || !field || !kindsOf(site, field).includes(part.kind)) return undefined;
   const { id } = part;
-  if (id === undefined && (part.kind === 'record' || site.role === 'hasMany')) return undefined;
+  if ((part.kind === 'record' || site.role === 'hasMany') && !hasValidId(part, tree, models))
+    return undefined;
   return part.kind === 'record'
     ? { model: site.model, own: { id } }
     : listOf(site, field, id, tree);
+}
+
+/** A root field with a literal ID gives access to that record and its lists alone. */
+function hasValidId({ kind, path, id }: Part, tree: Tree, models: readonly Model[]): boolean {
+  const root = tree.fields.find(({ key }) => key === path[0]) as Selected;
+  const isOfRoot =
+    path.length === (kind === 'record' ? 1 : 2) && rootSite(root, models)?.role === 'record';
+  const given = root.node.arguments?.find(({ name }) => name.value === 'id')?.value;
+  return isOfRoot && given?.kind !== Kind.VARIABLE ? id === root.args['id'] : id !== undefined;
 }
 
 /** A connection that only counts gives no access to its records. */

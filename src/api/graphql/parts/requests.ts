@@ -116,7 +116,9 @@ export function readRequest(operation: TypedOperation, parts: readonly Located[]
 
 export function feedRequest(operation: TypedOperation, target: Target, level?: string): Request {
   const writer = new Writer(operation);
-  const { name, args } = rootOf(target);
+  // With a filter, a USER follows only the part of a model that the rules allow.
+  const isWhole = !target.index && !target.where && !target.own['prefix'];
+  const { name, args } = rootOf(isWhole ? { ...target, where: {} } : target);
   const field = operation.models.schema.getSubscriptionType()?.getFields()[`${name}Changed`];
   const call = writer.call(field, { ...args, consistency: level });
   const bookmark = `... on ${generatedName(target.model, 'FeedBookmark')} { isStalled }`;

@@ -89,7 +89,9 @@ export class ModelDemand implements Demand<Values> {
     const record = data.record(model.name, String(id));
     this.#noteLevel(model.name, walk);
     this.#noteSite(record, { ...walk, id: record.id });
-    if (walk.isLive && !this.#edits.isDraft(model.name, record.id)) this.liveRecords.add(record);
+    // A relation may hold an empty ID, which no record can have and a gateway refuses to follow.
+    if (walk.isLive && id !== '' && !this.#edits.isDraft(model.name, record.id))
+      this.liveRecords.add(record);
     if (data.view(record) === undefined && !this.#provisional.has(record)) {
       if (isPatched(walk)) {
         this.#provisional.add(record);

@@ -1,3 +1,4 @@
+import type { RecordState } from '../../sync/record-state.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Transport } from '../../sync/transport.ts';
 import type { CatalogSource } from '../catalog-source.ts';
@@ -22,5 +23,5 @@ export interface ModelHost {
   extend(request: Request): Request;
   accept(request: Request, response: Response, options: AcceptOptions): unknown;
   levelsOf(owner: ModelList | string): unknown[];
-  siteOf(model: string): Site | undefined;
+  siteOf(record: RecordState<Values>): Site | undefined;
 }

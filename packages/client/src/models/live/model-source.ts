@@ -69,6 +69,10 @@ export class ModelSource implements Source<Values> {
     return isDenied(error);
   }
 
+  canRead(record: RecordState<Values>): boolean {
+    return !this.#models.catalog.model(record.collection) || !!this.#models.siteOf(record);
+  }
+
   async readRecords(name: string, records: readonly RecordState<Values>[]): Promise<void> {
     const { data, catalog } = this.#models;
     const model = catalog.model(name);
@@ -77,17 +81,22 @@ export class ModelSource implements Source<Values> {
       for (const record of records) data.forget(record);
       return;
     }
-    const site = this.#models.siteOf(name);
-    if (!site) throw new Error(`No query selects records of ${name}, so they cannot be read.`);
     const quorum = rereadLevel(model, this.#models.levelsOf(name));
-    for (let start = 0; start < records.length; start += maxRecordsPerRead) {
-      const batch = records.slice(start, start + maxRecordsPerRead);
-      const parts = batch.map(({ id }) => ({ ...site, model, id }));
+    let unread = records.flatMap((record) => {
+      const site = this.#models.siteOf(record);
+      return site ? { ...site, model, record } : [];
+    });
+    while (unread[0]) {
+      const { query } = unread[0].request;
+      const parts = unread
+        .filter(({ request }) => request.query === query)
+        .slice(0, maxRecordsPerRead);
+      unread = unread.filter((part) => !parts.includes(part));
       const startedAt = data.tick();
       const { errors = [] } = await this.#readAtQuorum(quorum, parts, {});
       // A record that does not fit its model fails again until it is rewritten, which a feed reports.
       for (const { path } of errors) {
-        const record = batch[Number(String(path?.[0]).slice(1))];
+        const record = parts[Number(String(path?.[0]).slice(1))]?.record;
         if (record) data.remove(record, { kind: 'quorum', startedAt });
       }
     }

@@ -116,17 +116,22 @@ export function selectsRows(fields: readonly Selected[]): boolean {
   return !selects(summaryFields) || selects(['nodes', 'edges', 'pageInfo']);
 }
 
-/** Returns the path of a field that selects records of the model `wanted`, among the fields of a query or of `parent`. */
-export function pathToModel(
+/** Returns the path of a field that can select a record, among the fields of a query or of `parent`. */
+export function pathToRecord(
   catalog: ModelCatalog,
-  wanted: string,
+  wanted: { readonly collection: string; readonly id: string },
   fields: readonly Selected[],
   parent?: { readonly model: Model; readonly isList: boolean },
 ): string[] | undefined {
-  for (const { key, name, fields: inner } of fields) {
+  for (const { key, name, node, args, fields: inner } of fields) {
     const next = stepOf(catalog, name, parent);
     if (!next || (next.isList && !selectsRows(inner))) continue;
-    const rest = next.model.name === wanted ? [] : pathToModel(catalog, wanted, inner, next);
+    const isFixed = node.arguments?.some(
+      (one) => one.name.value === 'id' && one.value.kind !== Kind.VARIABLE,
+    );
+    const isFound =
+      next.model.name === wanted.collection && (!isFixed || String(args['id']) === wanted.id);
+    const rest = isFound ? [] : pathToRecord(catalog, wanted, inner, next);
     if (rest) return [key, ...rest];
   }
   return undefined;

@@ -140,13 +140,19 @@ export class QueryFeeds {
     }
   }
 
-  /** Returns the parts of each feed that can start now, by document. */
+  /** Returns the parts of each feed that can start now, by document. The uses of one document wait for each other. */
   #due(): Map<DocumentNode, ListenedPart[][]> {
     const due = new Map<DocumentNode, ListenedPart[][]>();
+    const loading = [...this.#waiting]
+      .flatMap(({ mayWait, followers }) => (mayWait ? followers() : []))
+      .flatMap((follower) => this.#models.demand.sitesOf(follower).slice(0, 1))
+      .filter(({ watch }) => !watch.isEstablished);
+    const delayed = new Set(loading.map(({ request }) => request.query));
     for (const listener of this.#waiting) {
       const parts = this.#partsOf(listener);
       const query = parts[0]?.request.query;
-      if (query) due.set(query, [...(due.get(query) ?? []), parts]);
+      if (query && !(listener.mayWait && delayed.has(query)))
+        due.set(query, [...(due.get(query) ?? []), parts]);
     }
     return due;
   }

@@ -1,0 +1,135 @@
+import { gql } from '@apollo/client';
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { FeedStart } from '../../../packages/client/src/models/live/feed-start.ts';
+import { createTypedWorld, idsOf, mutations } from '../typed-world.ts';
+import { finish, pass } from '../world.ts';
+
+let world, client;
+beforeEach(async () => {
+  world = await createTypedWorld();
+  client = world.connect();
+});
+afterEach(() => {
+  jest.restoreAllMocks();
+  return world.close();
+});
+
+const run = (text, variables?) => world.run('ann', text, variables);
+const traffic = () => [world.network.requests.length, world.network.follows.length];
+const openSubscriptions = () => [...world.network.sockets][0]?.feeds.size ?? 0;
+const nested = `{ projects { totalCount nodes { id
+  tasks(first: 2) { totalCount nodes { id project { name } } pageInfo { hasNextPage endCursor } }
+} } }`;
+const one = 'query ($id: ID!) { task(id: $id) { due } }';
+
+async function open(text, variables?) {
+  const page = world.query(client, text, variables);
+  await pass(5_000);
+  return page;
+}
+
+test('a query takes one request and one subscription, and no request to reconnect', async () => {
+  const accept = jest.spyOn(FeedStart.prototype, 'accept');
+  const page = await open(nested);
+  expect(traffic()).toEqual([1, 1]);
+  // Only the row beyond the window was new to the client.
+  const sent = JSON.stringify(accept.mock.calls.map(([, result]) => result));
+  expect(sent.match(/"id":"\w+"/g)).toEqual(['"id":"c"']);
+  world.network.cut();
+  await run(mutations.update, { id: 'f', input: { due: 1 } });
+  await run(mutations.rename, { id: 'p', name: 'New' });
+  world.network.isDown = false;
+  await pass(20_000);
+  const { tasks } = page.now.data.projects.nodes[0];
+  expect([idsOf(tasks), tasks.nodes[0].project.name, traffic()]).toEqual(['fa', 'New', [1, 2]]);
+});
+
+test('control: the client reads the parts that the start of a feed lacks', async () => {
+  world.network.startCode = 'OVERLOADED';
+  await open(nested);
+  expect(world.requestsNamed('reread')).not.toEqual([]);
+});
+
+test('a new row follows only its own parts, and many take few subscriptions', async () => {
+  const page = await open(nested);
+  for (let at = 0; at < 16; at++) {
+    await run(mutations.project, { id: `q${at}` });
+    await pass(300);
+  }
+  const { parts } = world.network.follows[1].extensions.quorate.follow;
+  expect(parts.map(({ id }) => id)).toEqual(['q0', 'q0']);
+  expect(openSubscriptions()).toBeLessThanOrEqual(5);
+  await run(mutations.update, { id: 'a', input: { projectId: 'q0' } });
+  await pass(3_000);
+  expect(page.now.data.projects.nodes.slice(0, 3).map(({ tasks }) => idsOf(tasks))).toEqual([
+    'bc',
+    'a',
+    '',
+  ]);
+});
+
+test('the uses of one document share a subscription and a feed', async () => {
+  world.network.fate = () => ({ responseMs: 100 * Math.random() });
+  const pages = [...'abcdef'].map((id) => world.query(client, one, { id }));
+  await pass(5_000);
+  await run(mutations.remove, { id: 'b' });
+  await pass(100);
+  expect(pages.map(({ now }) => now.data.task?.due).join()).toBe('10,,30,40,50,60');
+  expect([...traffic(), world.gateway.followers.size]).toEqual([6, 1, 1]);
+});
+
+test('a page that the user returns to soon is still live', async () => {
+  const text = '{ tasks { nodes { id } } }';
+  const other = await open(one, { id: 'a' });
+  (await open(text)).close();
+  await pass(1_000);
+  await run(mutations.create, { input: { id: 'g', projectId: 'p', due: 1 } });
+  const page = await open(text);
+  expect([idsOf(page.now.data.tasks), traffic()]).toEqual(['abcdefg', [2, 2]]);
+  page.close();
+  await pass(31_000);
+  expect(openSubscriptions()).toBe(1);
+  other.close();
+  await pass(100);
+  expect(openSubscriptions()).toBe(0);
+});
+
+test('a paged list widens its window, and notices that no more rows follow', async () => {
+  const page = await open(
+    'query ($after: Cursor) { tasks(first: 2, after: $after) { nodes { id } pageInfo { hasNextPage endCursor } } }',
+  );
+  await finish(
+    page.now.fetchMore({ variables: { after: page.now.data.tasks.pageInfo.endCursor } }),
+  );
+  for (const [id, hasNextPage] of [
+    ['e', true],
+    ['f', false],
+  ]) {
+    await pass(1_000);
+    await run(mutations.remove, { id });
+    await pass(3_000);
+    expect([idsOf(page.now.data.tasks), page.now.data.tasks.pageInfo.hasNextPage]).toEqual([
+      'abcd',
+      hasNextPage,
+    ]);
+  }
+  expect(
+    world.network.follows.map(({ extensions }) => extensions.quorate.follow.parts[0].window),
+  ).toEqual([3, 16]);
+});
+
+test("only the text that Apollo sends is sent, at the query's level", async () => {
+  const query = gql(
+    '{ tasks(consistency: LOCAL_QUORUM) { totalCount nodes { id due @nonreactive } } }',
+  );
+  client.watchQuery({ query }).subscribe(() => undefined);
+  await pass(1_000);
+  await run(mutations.remove, { id: 'a' });
+  await pass(3_000);
+  const sent = [...world.network.requests, ...world.network.follows];
+  expect(new Set(sent.map(({ query: text }) => text)).size).toBe(1);
+  const parts = sent.flatMap(
+    ({ extensions: { quorate } }) => quorate.read ?? quorate.follow?.parts ?? [],
+  );
+  expect([...new Set(parts.map(({ level }) => level))]).toEqual(['LOCAL_QUORUM']);
+});
