@@ -30,6 +30,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: 'The rate and CPU time of an index build, and the rate of gets beside one',
     options: '[--checkout DIRECTORY] [--profile DIRECTORY] [RECORDS (50000)]',
   },
+  live: {
+    summary: 'The records that a live page reads, and the cost of a write beside many subscribers',
+    options: '[RECORDS (100000)]',
+  },
   models: {
     summary: "Users' writes in one region and in two, and the schemas of 1,000 tenants",
     options: `[--only updates,regions,tenants] ${partOptions}`,

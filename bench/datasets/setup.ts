@@ -37,7 +37,7 @@ export function createKeyspace({ origin }: Running, name: string): Promise<void>
 }
 
 export async function putAll(
-  gateway: Running,
+  gateway: Pick<Running, 'origin'>,
   keyspace: string,
   all: readonly object[],
 ): Promise<void> {

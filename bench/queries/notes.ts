@@ -27,7 +27,7 @@ export const sentences = {
 export const rareWordOf = (user: number): string => `rare${user}x`;
 
 /** Spreads the users' notes among the copies. */
-const idOf = (number: number): string => hash('md5', String(number)).slice(0, 24);
+export const idOf = (number: number): string => hash('md5', String(number)).slice(0, 24);
 const times = <T>(length: number, make: (at: number) => T): T[] =>
   Array.from({ length }, (_, at) => make(at));
 

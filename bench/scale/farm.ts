@@ -16,6 +16,8 @@ export interface FarmOptions {
   readonly tenants: number;
   /** How many replicas it starts with. */
   readonly replicas: number;
+  /** Further settings of the gateways. */
+  readonly settings?: object;
 }
 
 export const gatewayCount = 3;
@@ -27,6 +29,7 @@ const settledMs = 80_000;
 export class Farm {
   readonly tap: Tap;
   readonly origins: string[] = [];
+  readonly pids: number[] = [];
   readonly replicas: string[] = [];
   readonly #options: FarmOptions;
   readonly #url: URL;
@@ -56,7 +59,9 @@ export class Farm {
     while (this.origins.length < count) {
       const serve = [main, 'serve', '--config', this.#fileOf(this.origins.length)];
       const command = [process.execPath, ...serve] as const;
-      this.origins.push((await startServer(command, { ready: /ready at (http:\S+)/ })).captured);
+      const { captured, pid } = await startServer(command, { ready: /ready at (http:\S+)/ });
+      this.origins.push(captured);
+      this.pids.push(pid);
     }
   }
 
@@ -105,7 +110,7 @@ export class Farm {
     const sql = `select coalesce(sum(length(key) + length(siblings)), 0)::int as bytes from cells
       where tenant <> '$system' and digest <> 0`;
     const sizes: number[] = [];
-    for (const id of this.replicas) sizes.push((await queryOnce(this.#urlOf(id), sql))[0].bytes);
+    for (const id of this.replicas) sizes.push((await queryOnce(this.urlOf(id), sql))[0].bytes);
     return sizes;
   }
 
@@ -131,7 +136,7 @@ export class Farm {
       role: tenant === 0 ? 'OPERATOR' : 'ADMIN',
     }));
     return {
-      replicas: this.replicas.map((id) => ({ id, url: this.#urlOf(id, port) })),
+      replicas: this.replicas.map((id) => ({ id, url: this.urlOf(id, port) })),
       signingKeys: [this.#signingKey],
       listen: { port: 0, host: '127.0.0.1' },
       logLevel: 'warn',
@@ -139,6 +144,7 @@ export class Farm {
       timeouts: { connectMs: 20_000 },
       // The records are few, so ranges must split early.
       topology: { share: 1, ranges: { splitMegabytes: 1 } },
+      ...this.#options.settings,
     };
   }
 
@@ -146,7 +152,7 @@ export class Farm {
     return join(this.#options.directory, `gateway-${gateway}.json`);
   }
 
-  #urlOf(database: string, port = Number(this.#url.port)): string {
+  urlOf(database: string, port = Number(this.#url.port)): string {
     return Object.assign(new URL(this.#url), { port, pathname: database }).href;
   }
 }
