@@ -184,7 +184,8 @@ export class Tracker {
     if (!filter) return scan();
     const read = () => this.#try(this.#readMatches(filter, level));
     // The subscriber's own read can fail on its quota or its scan limit.
-    if (!view?.needsScan) return (await read()) || (!level && filter.related.length === 0 && scan());
+    if (!view?.needsScan)
+      return (await read()) || (!level && filter.related.length === 0 && scan());
     return (await scan()) && (this.#keys?.isComplete === true || read());
   }
 

@@ -95,7 +95,8 @@ export function* seedScans(
   // See `IndexScanLimit` for why an index whose bounds the user chooses has no fixed limit.
   if (filter?.window?.scan && filter.related.length === 0) {
     const { part, reverse } = filter.window.scan;
-    const firstBatchSize = Math.max(filter.window.size + 1, minFilteredBatchSize);
+    // The next batch is four times as large, so this one should suffice even if half of the rows are hidden.
+    const firstBatchSize = Math.max(Math.ceil(2.5 * filter.window.size), minFilteredBatchSize);
     const ordered = parseWatched(keyspace, { ...part, keyspace: keyspace.name });
     const rows = ordered.readRows(request, { ...options, reverse, firstBatchSize });
     yield { rows, order: 'window', scale: randomScale(random) };
