@@ -13,9 +13,9 @@ export const conduit = inProject('examples/conduit');
 export const until = (check) => eventually(check, waitMs);
 
 /** Builds the example, and opens a page for each gateway. `received` has everything that each page was sent. */
-export async function openConduit(directory, gateways) {
+export async function openConduit(directory, gateways, tokenIssuer) {
   const args = ['conduit', join(directory, 'conduit'), ...gateways];
-  const server = runProgram('test/support/serve-example.ts', args, { QUORATE_URL: gateways[0] });
+  const server = runProgram('test/support/serve-example.ts', args, { QUORATE_URL: tokenIssuer });
   const browser = await launchBrowser();
   const [, origins] = await server.waitForOutput(/serving (.+) \n/, 120_000);
   const site = { pages: [], received: [], problems: [] };

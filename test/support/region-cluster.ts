@@ -16,10 +16,11 @@ export interface RegionClusterOptions {
 /** Real Postgres servers in several regions. Gateways reach the other regions through TCP proxies. */
 export interface RegionCluster {
   /** Starts a gateway process in the region. Wait for the first one before starting another. */
-  serve(region: string): Promise<ServedGateway>;
+  serve(region: string, own?: Partial<ConfigInput>): Promise<ServedGateway>;
   /** Drops all traffic between regions. Connections stay open, and new ones get no response. */
   cut(): void;
   heal(): void;
+  kill(replica: string): Promise<void>;
   /** Returns the regions in which a majority has saved the record with this key. */
   regionsWithSnapshot(kind: string, key: string): Promise<readonly string[]>;
   stop(): Promise<void>;
@@ -32,6 +33,7 @@ export async function startRegionCluster(
   const cluster = await startTestCluster({ replicas: 3 * regions.length });
   const proxies = await Promise.all(cluster.replicas.map(({ url }) => startTcpProxy(url)));
   const quorate = new Quorate();
+  let gateways = 0;
   const eachLink = (change: (proxy: TcpProxy) => void): void => proxies.forEach(change);
   const heal = (): void =>
     eachLink((proxy) => {
@@ -45,18 +47,20 @@ export async function startRegionCluster(
       return { id, region, url: region === home ? url : proxies[index]!.url(url) };
     });
   return {
-    serve: (region) =>
+    serve: (region, own) =>
       quorate.serve(
-        quorate.configure(`${region}.json`, {
+        quorate.configure(`${region}-${++gateways}.json`, {
           listen: { host: '127.0.0.1', port: 0 },
           signingKeys: ['the key that all gateways of this test share'],
           ...config,
+          ...own,
           region,
           replicas: replicasFrom(region),
         }),
       ),
     cut: () => eachLink((proxy) => proxy.swallow('toServer', 'toClient')),
     heal,
+    kill: (replica) => cluster.kill(replica),
     async regionsWithSnapshot(kind, key) {
       const sql = `select siblings from cells where keyspace = 'snapshots' and key like '%/' || $1`;
       const hasKey = async ({ id }: { id: string }): Promise<boolean> => {
