@@ -50,7 +50,7 @@ export const livePageControls: readonly Control[] = [
   {
     name: "time stands still for the rules of a user's feed",
     scenario,
-    violation: /^page \w*Offers/,
+    violation: /^page \w*Offer/,
     defects: () => ({
       userFeedClock(clock) {
         const startMs = clock.nowMs();
@@ -63,6 +63,12 @@ export const livePageControls: readonly Control[] = [
     scenario,
     violation: /^nobody is told/,
     defects: () => dropping(({ isStalled }) => isStalled),
+  },
+  {
+    name: "a user's feed never starts",
+    scenario,
+    violation: /^the client of \w+ stays/,
+    defects: () => dropping(() => true),
   },
   {
     name: 'a count claims to include none of the pending records',

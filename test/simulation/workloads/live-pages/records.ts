@@ -45,7 +45,9 @@ export class Records {
       const input = { id, members, title: this.#title(members), ...this.#fields() };
       return { model: 'Board', verb: 'create', variables: { input } };
     });
-    const others = models.flatMap((model) => Array.from({ length: 10 }, () => this.create(model)));
+    // Writes collide in a short list, and only a long one exceeds the window that a gateway tracks.
+    const length = pick(this.#random, [8, 20]);
+    const others = models.flatMap((model) => Array.from({ length }, () => this.create(model)));
     await Promise.all([...boards, ...others].map((write) => this.#require(write)));
   }
 

@@ -9,7 +9,8 @@ const sites = new WeakMap<World, Site>();
 export const livePages: Scenario = {
   name: 'live-pages',
   guarantee: "once settled, a USER's live query equals the same query sent fresh",
-  checker: 'pages equal fresh queries; no message has a hidden ID or title',
+  checker:
+    'pages equal fresh queries, or are reported as not live; counts are exact; no message has a hidden ID or title',
   setting: {
     gateways: 2,
     weather: { loss: 0.005, tail: 0.1, nearMs: 10, farMs: 200, duplicate: 0.02 },
