@@ -158,6 +158,7 @@ tracing:
 documents:
   # allowed: requests may refer to a trusted document by documentId.
   # required: only trusted documents run, except for OPERATORs.
+  # exact: like required, and nothing is derived from them, so typed queries are not live.
   trusted: off
   # A JSON map from id to document, an Apollo manifest, or a directory of such files and of
   # <id>.graphql files. Read at startup.

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { nameSchema } from './auth.ts';
 
-const mode = z.enum(['off', 'allowed', 'required']);
+const mode = z.enum(['off', 'allowed', 'required', 'exact']);
 const bytes = (min: number, defaultValue: number) =>
   z
     .int()
@@ -14,7 +14,7 @@ export const documentsSchema = z
     trusted: mode
       .default('off')
       .describe(
-        '`allowed` lets requests refer to a trusted document by ID. `required` also rejects all other documents, except from an OPERATOR.',
+        '`allowed` lets requests refer to a trusted document by ID. `required` also rejects all other documents, except from an OPERATOR. `exact` also returns nothing that a document does not select, which rules out live typed queries.',
       ),
     path: z
       .string()
@@ -29,7 +29,9 @@ export const documentsSchema = z
         enabled: z
           .boolean()
           .default(true)
-          .describe('Enables automatic persisted queries, except where `trusted` is `required`.'),
+          .describe(
+            'Enables automatic persisted queries, except where `trusted` is `required` or `exact`.',
+          ),
         documentsPerTenant: z
           .int()
           .min(1)

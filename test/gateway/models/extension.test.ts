@@ -22,10 +22,10 @@ const records = true;
 const stores = [];
 afterEach(() => Promise.all(stores.splice(0).map((assembled) => assembled.close())));
 
-async function start(extensions?, isSocket = false) {
+async function start(extensions?, isSocket = false, mode = 'required') {
   stores.push(openOverMemory({ requestMs: 20_000 }));
   const { store } = stores.at(-1);
-  const documents = { trusted: 'required', documents: new Map(Object.entries(trusted)) };
+  const documents = { trusted: mode, documents: new Map(Object.entries(trusted)) };
   // Whole records are deeper than this.
   const limits = { ...defaultLimits, depth: 3 };
   const { edge, schemas, connect } = await startModels(
@@ -158,3 +158,17 @@ test("the catalog names the caller's custom mutations that look generated", asyn
   const { extensions } = await ask(trusted.count, { catalog: { version: 0 } });
   expect(extensions.quorate.catalog.customMutations).toEqual(['createOrder']);
 });
+
+test.each([false, true])(
+  'an exact list returns only what it selects (socket: %s)',
+  async (isSocket) => {
+    const { ask } = await start(undefined, isSocket, 'exact');
+    for (const member of ['records', 'read', 'follow', 'pending', 'catalog', 'writes'])
+      expect(refusalOf(await ask(trusted.vote, { [member]: true }))).toBe(
+        'FORBIDDEN extensions.quorate',
+      );
+    for (const query of [models, '{ tasks { totalCount } }'])
+      expect(refusalOf(await ask(query, {}))).toBe('FORBIDDEN query');
+    expect((await ask(trusted.vote)).data).toEqual({ updateTask: { task: { votes: 1 } } });
+  },
+);

@@ -1,14 +1,14 @@
 import { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { asError, hasCode } from '../errors.ts';
-import { isUntrusted } from '../links/extension.ts';
+import { isUntrusted, extensionOf } from '../links/extension.ts';
 import { quorumCovering, type RereadLevel } from '../links/named-level.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 import { compareKeys } from '../sync/key-order.ts';
 import type { RecordState } from '../sync/record-state.ts';
 import { lacksQuorum, readAtQuorum } from '../sync/rereads.ts';
 import type { ListSpec, Page } from '../sync/list-spec.ts';
-import type { FeedEvent, Source, Target } from '../sync/source.ts';
+import { type FeedEvent, type Source, type Target, stalledEvent } from '../sync/source.ts';
 import type { Origin, SyncData } from '../sync/sync-data.ts';
 import { errorOf, type Transport } from '../sync/transport.ts';
 import {
@@ -159,7 +159,8 @@ export class KeySource implements Source<EntryNode> {
         const error = Array.isArray(cause) ? errorOf({ errors: cause }) : undefined;
         observer.next({ type: 'stalled', error: error ?? asError(cause) });
       };
-      const context = { quorateOnRetry };
+      // The reply reports a stall. An older gateway would refuse a document that selects `isStalled`.
+      const context = { quorateOnRetry, quorateExtension: {} };
       const results = isIndex
         ? this.#transport.observe(withKeyPrefix(findSubscription, selected), selected, context)
         : this.#transport.observe(feedSubscription, variables as { keyspace: string }, context);
@@ -185,7 +186,8 @@ export class KeySource implements Source<EntryNode> {
           else if (event.__typename === 'FeedGap') {
             keys.noteGap(keyspace);
             observer.next({ type: 'gap' });
-          } else observer.next({ type: 'bookmark' });
+          } else if (extensionOf(result)?.['isStalled']) observer.next(stalledEvent(keyspace));
+          else observer.next({ type: 'bookmark' });
         },
         error: fail,
         complete: () => observer.complete(),

@@ -1,5 +1,6 @@
 /** The contract between the engine and its two sources: keys, and the records of models. */
 import type { Observable } from '@apollo/client';
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import type { ListSpec, Page, Selection } from './list-spec.ts';
 import type { ListState } from './list-state.ts';
 import type { RecordState } from './record-state.ts';
@@ -24,6 +25,15 @@ export type FeedEvent =
   | { readonly type: 'deleted' }
   /** The subscription no longer selects the record. The event has no revision, and gives no reason. */
   | { readonly type: 'left'; readonly id: string };
+
+export function stalledEvent(collection: string): FeedEvent {
+  const message = `The gateway reaches too few replicas to deliver the changes of ${collection}.`;
+  const extensions = { code: 'QUORUM_UNAVAILABLE', retryable: true };
+  return {
+    type: 'stalled',
+    error: new CombinedGraphQLErrors({ errors: [{ message, extensions }] }),
+  };
+}
 
 /** Describes a kind of value, and the pending edits on top of it. */
 export interface ValueType<Value> {

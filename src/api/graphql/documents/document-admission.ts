@@ -5,8 +5,10 @@ import { tenantNameOf, type Principal } from '../../../security/tenancy/principa
 import { PersistedQueryCache, type PersistedQueryLimits } from './persisted-query-cache.ts';
 import type { AdmittedSource, Documents } from './documents.ts';
 
-/** Whether trusted documents are disabled, optional, or the only documents that can run. */
-export type TrustMode = 'off' | 'allowed' | 'required';
+/** Whether trusted documents are disabled, optional, or the only documents that can run. `exact` also derives no reads from them. */
+export type TrustMode = 'off' | 'allowed' | 'required' | 'exact';
+
+const isRequired = (mode: TrustMode): boolean => mode === 'required' || mode === 'exact';
 
 export interface DocumentPolicy {
   readonly trusted: TrustMode;
@@ -68,14 +70,14 @@ export function createDocumentAdmission(
       if (hash === undefined) return undefined;
       const trustedText = mode === 'off' ? undefined : byHash.get(hash);
       // In `required` mode, previously cached queries must not bypass the trusted list.
-      const cachedText = mode === 'required' ? undefined : persistedQueries?.get(tenant, hash);
+      const cachedText = isRequired(mode) ? undefined : persistedQueries?.get(tenant, hash);
       const text = trustedText ?? cachedText;
       if (text !== undefined) return text;
       throw mode === 'off' && !persistedQueries ? notSupportedError() : notFoundError();
     }
     if (hash !== undefined && hashOf(query) !== hash)
       throw badInput('"sha256Hash" does not match the SHA-256 hash of "query".', sha256Hash);
-    if (hash !== undefined && persistedQueries && mode !== 'required') {
+    if (hash !== undefined && persistedQueries && !isRequired(mode)) {
       documents.parse(query as AdmittedSource); // throws, so unparsable text is never cached
       persistedQueries.set(tenant, hash, query);
     }
@@ -86,6 +88,7 @@ export function createDocumentAdmission(
     admit(request, { tenant, role }) {
       const { query, documentId } = request;
       const mode = modeFor({ tenant, role }, policy);
+      if (mode === 'exact') refuseWiderReads(request);
       const hash = persistedHashOf(request.extensions);
       if (documentId !== undefined && documentId !== null) {
         if (hasText(query) || hash !== undefined)
@@ -98,9 +101,9 @@ export function createDocumentAdmission(
       const text = resolveQuery(hasText(query) ? query : undefined, hash, { mode, tenant });
       if (
         text !== undefined &&
-        mode === 'required' &&
+        isRequired(mode) &&
         !byHash.has(hashOf(text)) &&
-        !isBuiltIn(text, request)
+        !isBuiltIn(text, request, mode)
       )
         throw untrustedError(text);
       return text as AdmittedSource | undefined;
@@ -115,7 +118,7 @@ function modeFor(
   const name = tenantNameOf(tenant);
   const configured = Object.hasOwn(tenants, name) ? (tenants[name] ?? trusted) : trusted;
   // Operators are exempt: they have full access anyway, and the CLI sends its own documents.
-  return configured === 'required' && role === 'OPERATOR' ? 'allowed' : configured;
+  return isRequired(configured) && role === 'OPERATOR' ? 'allowed' : configured;
 }
 
 interface Caller {
@@ -163,14 +166,26 @@ function hashOf(text: string): string {
  * Recognizes the client's two queries that read no data. A client without the extension must not learn the models,
  * because it would then rewrite the application's documents, and have them refused.
  */
-function isBuiltIn(text: string, { extensions }: DocumentRequest): boolean {
+function isBuiltIn(text: string, { extensions }: DocumentRequest, mode: TrustMode): boolean {
   const compact = text.length < 200 ? text.replace(/\s+/g, ' ') : '';
   if (compact === 'query JoinSession { __typename }') return true;
-  return modelsQuery.test(compact) && 'quorate' in (Object(extensions) as object);
+  return (
+    mode !== 'exact' && modelsQuery.test(compact) && 'quorate' in (Object(extensions) as object)
+  );
 }
 
 const modelsQuery =
   /^query QuorateModels \{ models(: _models)? \{ version models (__typename )?\} \}$/;
+
+function refuseWiderReads({ extensions }: DocumentRequest): void {
+  const { quorate } = Object(extensions) as { quorate?: unknown };
+  if (Object.keys(Object(quorate) as object).every((name) => name === 'resume')) return;
+  throw new StoreError(
+    'FORBIDDEN',
+    'This tenant runs its trusted documents exactly as they are listed, and so refuses "extensions.quorate". Use quorateLink instead of connect, or ask an operator to set "documents.trusted" to "required".',
+    { field: 'extensions.quorate' },
+  );
+}
 
 function untrustedError(text: string): StoreError {
   const [, name] = /\b(?:query|mutation|subscription) (\w{1,80})/.exec(text) ?? [];

@@ -147,8 +147,10 @@ export async function subscribeMetered(
   const hasCursors = resume && !isCustom({ ...args, schema });
   return mapMetered(source[Symbol.asyncIterator](), context, (rootValue, output, isClosed) => {
     const resolving = resolveEvent(rootValue, (event) => executeEvent(event, output, isClosed));
-    if (!records && !resume) return resolving;
-    return resolving.then((result) => withReply(result, hasCursors ? cursorOf(rootValue) : {}));
+    const isStalled = context.reply && (rootValue as Data | null)?.['isStalled'] === true;
+    if (!records && !resume && !isStalled) return resolving;
+    const reply = { ...(hasCursors && cursorOf(rootValue)), ...(isStalled && { isStalled }) };
+    return resolving.then((result) => withReply(result, reply));
   });
 }
 

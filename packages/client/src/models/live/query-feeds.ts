@@ -4,7 +4,7 @@ import type { DocumentNode } from 'graphql';
 import { isZeroRevision } from '../../access.ts';
 import { extensionOf } from '../../links/extension.ts';
 import { ListState } from '../../sync/list-state.ts';
-import type { FeedEvent, Follower, Target } from '../../sync/source.ts';
+import { type FeedEvent, type Follower, type Target, stalledEvent } from '../../sync/source.ts';
 import type { Response } from '../data/response-reader.ts';
 import { errorsOf, isDocumentRefused } from '../exchange.ts';
 import { generatedName, membersOf, modelType, type Model, type Values } from '../schema/catalog.ts';
@@ -288,19 +288,11 @@ function feedEventOf(model: Model, event: Values): FeedEvent {
   if (type === generatedName(model, 'FeedGap')) return { type: 'gap' };
   const isChanged = type === modelType(model, 'Changed');
   if (!isChanged && type !== modelType(model, 'Left'))
-    return event['isStalled']
-      ? { type: 'stalled', error: stalledError(model) }
-      : { type: 'bookmark' };
+    return event['isStalled'] ? stalledEvent(model.name) : { type: 'bookmark' };
   const { id } = isChanged ? membersOf(event[model.names.one]) : event;
   // The events of a summary name no record.
   if (typeof id !== 'string') return { type: 'deleted' };
   if (isChanged) return { type: 'changed', id };
   // With a revision, the event has already removed the record.
   return revision === null || isZeroRevision(revision) ? { type: 'left', id } : { type: 'deleted' };
-}
-
-function stalledError({ name }: Model): Error {
-  const message = `The gateway reaches too few replicas to deliver the changes of ${name}.`;
-  const extensions = { code: 'QUORUM_UNAVAILABLE', retryable: true };
-  return errorsOf({ errors: [{ message, extensions }] });
 }
