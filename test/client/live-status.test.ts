@@ -63,3 +63,28 @@ describe.each([
     expect(status.now.state).toBe('live');
   });
 });
+
+test('a hook for keys is interrupted while its subscription is stalled', async () => {
+  const { prototype } = world.network.WebSocket;
+  const { send } = prototype;
+  let sendBookmark;
+  prototype.send = function (text) {
+    const { type, id, payload } = JSON.parse(text);
+    const data = { changes: { __typename: 'FeedBookmark' } };
+    if (type === 'subscribe' && payload.extensions.quorate)
+      sendBookmark = (quorate) =>
+        this.onmessage({
+          data: JSON.stringify({ id, type: 'next', payload: { data, extensions: { quorate } } }),
+        });
+    return send.call(this, text);
+  };
+  await world.open(client, () => useRange('merge'));
+  for (const [reply, state] of [
+    [{ isStalled: true }, 'interrupted'],
+    [undefined, 'live'],
+  ]) {
+    sendBookmark(reply);
+    await pass();
+    expect(status.now.state).toBe(state);
+  }
+});

@@ -167,7 +167,7 @@ test.each([false, true])(
       expect(refusalOf(await ask(trusted.vote, { [member]: true }))).toBe(
         'FORBIDDEN extensions.quorate',
       );
-    for (const query of [models, '{ tasks { totalCount } }'])
+    for (const query of [models, '{ unlisted: __typename }'])
       expect(refusalOf(await ask(query, {}))).toBe('FORBIDDEN query');
     expect((await ask(trusted.vote)).data).toEqual({ updateTask: { task: { votes: 1 } } });
   },
