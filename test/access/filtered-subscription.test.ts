@@ -63,10 +63,10 @@ test.each([
     '-d -e -f -g',
   ],
   [
-    'past the memory bound, every key may be held',
-    [[]],
-    [each(many(10_001), 'yes'), ...each('az', 'no')],
-    `+${many(10_001).join(' +')} -a -z`,
+    'past the memory bound, every key may be held until the next seed',
+    [[], ['b']],
+    [each(many(10_001), 'yes'), each(['a', ...many(99)], 'no'), ...each('bz', 'no')],
+    `+${many(10_001).join(' +')} -a -${many(99).join(' -')} gap -b`,
   ],
   [
     'a failed seed is repeated with a gap',

@@ -64,6 +64,12 @@ export function ownIndexRanges(request: UserRequest): IndexRanges | undefined {
   return ranges && ranges.length <= maxRanges ? ranges : undefined;
 }
 
+/** Returns true if the user's claims choose those ranges. Otherwise they include records that anyone can read. */
+export function hasRangesByClaims(request: UserRequest): boolean {
+  const implied = impliedFor(request);
+  return implied !== undefined && rangesFor(request.keyspace, implied.byClaims) !== undefined;
+}
+
 function rangesFor(keyspace: Keyspace, filter: Filter): IndexRanges | undefined {
   if (filter.kind === 'and' || filter.kind === 'or') {
     const parts = filter.filters.map((part) => rangesFor(keyspace, part));

@@ -29,12 +29,13 @@ function resize(usage: Usage, change: number): void {
 
 /** The keys that a subscriber may hold, from an event or from its own read. A key is held, not held, or unknown. */
 export class HeldKeys {
-  /** The link of each held key (see `LiveFilter.linkOf`), or false for one that is not held. */
-  readonly #links = new Map<string, string | false>();
+  /** The link of each held key (see `LiveFilter.linkOf`). False is a key that is not held, and null an unknown one. */
+  readonly #links = new Map<string, string | false | null>();
   readonly #maxKeys: number;
   readonly #usage: Usage;
   /** Every held key up to this one is listed. Undefined means all keys. */
   #completeUpTo: string | undefined;
+  #listsUnknown = false;
 
   /** Past `maxKeys`, or if the pool has no capacity for another, every key becomes unknown. */
   constructor(maxKeys = 10_000, pool = processPool) {
@@ -44,7 +45,7 @@ export class HeldKeys {
   }
 
   get isComplete(): boolean {
-    return this.#completeUpTo === undefined;
+    return this.#completeUpTo === undefined && !this.#listsUnknown;
   }
 
   get size(): number {
@@ -58,6 +59,7 @@ export class HeldKeys {
   /** Returns undefined if the key is unknown. */
   has(key: string): boolean | undefined {
     const link = this.#links.get(key);
+    if (link === null) return undefined;
     return link === undefined && !this.#covers(key) ? undefined : typeof link === 'string';
   }
 
@@ -65,7 +67,8 @@ export class HeldKeys {
     return this.#links.get(key) === link;
   }
 
-  add(key: string, link: string | false = ''): void {
+  add(key: string, link: string | false | null = ''): void {
+    this.#listsUnknown ||= link === null;
     if (this.#links.has(key)) return void this.#links.set(key, link);
     const { pool, bytes } = this.#usage;
     const isFull = bytes > freeBytes && pool.bytes >= pool.maxBytes;

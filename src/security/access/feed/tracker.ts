@@ -77,7 +77,9 @@ export class Tracker {
     const isNeeded = this.#selection.isNarrowed || view?.isUniform === false;
     for (const level of isNeeded ? await this.#seedLevels() : [])
       if (await this.#seedAt(level, view)) break;
-    this.#deps.coordinator.metrics.viewEvents.inc({ kind: `seed_${this.#coverage()}` });
+    const coverage = this.#coverage();
+    this.#canSeed ||= coverage !== 'partial';
+    this.#deps.coordinator.metrics.viewEvents.inc({ kind: `seed_${coverage}` });
     return old?.equals(this.#keys) === true;
   }
 
@@ -182,11 +184,12 @@ export class Tracker {
     const { filter } = this.#selection;
     const scan = async () => view?.isUniform === false && this.#try(this.#scan(view, level));
     if (!filter) return scan();
-    const read = () => this.#try(this.#readMatches(filter, level));
-    // The subscriber's own read can fail on its quota or its scan limit.
-    if (!view?.needsScan)
-      return (await read()) || (!level && filter.related.length === 0 && scan());
-    return (await scan()) && (this.#keys?.isComplete === true || read());
+    if (view?.needsScan) {
+      if (!(await scan())) return false;
+      if (this.#keys?.isComplete) return true;
+    }
+    // The subscriber's own read can fail on its quota or its scan limit. Hidden writes must then still cause no gap.
+    return (await this.#try(this.#readMatches(filter, level))) || (!level && scan());
   }
 
   async #try(seeding: Promise<void>): Promise<boolean> {
@@ -213,33 +216,34 @@ export class Tracker {
 
   /** Reads below the rules, so that the view learns which lookups and times can reveal a hidden row. */
   async #scan(view: View, level: SeedLevel): Promise<void> {
-    const { filter } = this.#selection;
     let refusal: unknown;
-    for (const scan of seedScans(view, filter, level)) {
+    let isPartial = false;
+    for (const scan of seedScans(view, this.#selection, level)) {
+      if (isPartial && scan.isFallback) continue;
       try {
-        await this.#scanRows(view, scan);
-        return;
+        if (await this.#scanRows(view, scan)) return;
+        isPartial = true;
       } catch (error) {
         if (!isRefusal(error)) throw error;
-        refusal = error;
+        [refusal, isPartial] = [error, false];
       }
     }
-    throw refusal;
+    if (!isPartial) throw refusal;
   }
 
-  async #scanRows(view: View, scan: SeedScan): Promise<void> {
+  /** Returns false if a limit ended the scan. */
+  async #scanRows(view: View, scan: SeedScan): Promise<boolean> {
     const { filter } = this.#selection;
     const { keys, add } = this.#startSeed(scan.order === 'window');
-    // Relations would need reads for each row, so the keys are left to a query.
-    const hasRelations = !!filter?.related.length;
     const lastKey = await view.scan(scan, async (entry) => {
-      if (hasRelations) return false;
-      if (!filter || (await filter.matches(view.visiblePart(entry)))) return add(entry);
-      view.timetable?.set(entry.key);
+      // Relations would need reads for each row, so the visible keys stay unknown.
+      if (filter?.related.length) keys.add(entry.key, null);
+      else if (!filter || (await filter.matches(view.visiblePart(entry)))) return add(entry);
+      else view.timetable?.set(entry.key);
       return false;
     });
-    if (hasRelations) keys.forget();
-    else if (lastKey !== undefined) keys.truncateAfter(lastKey);
+    if (lastKey !== undefined) keys.truncateAfter(lastKey);
+    return lastKey === undefined;
   }
 
   /** `add` returns true once the window is full. One more record than its size shows that there is a next page. */
@@ -253,7 +257,6 @@ export class Tracker {
       keys.add(entry.key, linkOf?.(entry));
       if (!window || keys.size !== limit) return false;
       this.#window = { keys: new Set(keys.keys()), has: window.upTo(entry) };
-      this.#canSeed = keys.isComplete;
       return true;
     };
     return { keys, add, limit };

@@ -6,7 +6,7 @@ import type { LiveFilter, Rows } from '../../../data/feed/filter-contract.ts';
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import type { ConsistencyOptions, RequestArguments } from '../../../data/service/store.ts';
 import { QueryFields } from '../query-fields.ts';
-import { ownIndexRanges } from '../readable-records.ts';
+import { hasRangesByClaims, ownIndexRanges } from '../readable-records.ts';
 import { intersectBounds, rangesOf, type Candidate } from '../scan-plan.ts';
 import { scanIndex, scanRanges } from '../scan-ranges.ts';
 import { randomScale } from '../store/index-scan-limit.ts';
@@ -42,6 +42,8 @@ export interface SeedScan {
   readonly order: 'key' | 'window' | 'none';
   /** The part of the limits on a seed to use. */
   readonly scale: number;
+  /** True if it would get no further than an earlier scan that reached a limit. */
+  readonly isFallback?: boolean;
 }
 
 const defaultBatchSize = 250;
@@ -76,10 +78,10 @@ export function parseWatched(keyspace: Keyspace, args: ChangesArguments): Watche
   return { kind: 'keys', keys, bounds, readRows: readKeys };
 }
 
-/** Yields the scans that can seed a view, cheapest first. A later one serves if the store refuses an index. */
+/** Yields the scans that can seed a view, cheapest first. A later one serves after a refusal or a limit. */
 export function* seedScans(
   view: { request: UserRequest; watched: Watched; candidates: readonly Candidate[] },
-  filter: LiveFilter | undefined,
+  { filter, fits }: { filter: LiveFilter | undefined; fits?: unknown },
   named: ConsistencyOptions | undefined,
 ): Generator<SeedScan> {
   const { request, watched } = view;
@@ -87,23 +89,35 @@ export function* seedScans(
   const { metrics, random } = deps.coordinator;
   const candidates = filter ? view.candidates : view.candidates.filter(needsRows);
   const options = { candidates, level: named ?? { level: deps.lookupReader.levelFor(keyspace) } };
-  const own = watched.isWholeKeyspace && candidates.length > 0 && ownIndexRanges(request);
-  if (own) {
+  const isWide = watched.isWholeKeyspace === true || fits !== undefined;
+  const own = (isWide || !!filter) && candidates.length > 0 && ownIndexRanges(request);
+  const scanOwn = (ranges: Queries): SeedScan => {
     metrics.rulePlans.inc({ kind: 'subscription' });
-    yield { rows: readIndex(request, own, options), order: 'none', scale: 1 };
-  }
+    return { rows: readIndex(request, ranges, options), order: 'none', scale: 1 };
+  };
+  const window = scannableWindow(request, filter);
+  // Most records may be public, and a window then ends sooner.
+  const isOwnFirst = own && isWide && (!window || hasRangesByClaims(request));
+  if (isOwnFirst) yield scanOwn(own);
   // See `IndexScanLimit` for why an index whose bounds the user chooses has no fixed limit.
-  if (filter?.window?.scan && filter.related.length === 0) {
-    const { part, reverse } = filter.window.scan;
+  if (window) {
+    const { part, reverse, size } = window;
     // The next batch is four times as large, so this one should suffice even if half of the rows are hidden.
-    const firstBatchSize = Math.max(Math.ceil(2.5 * filter.window.size), minFilteredBatchSize);
+    const firstBatchSize = Math.max(Math.ceil(2.5 * size), minFilteredBatchSize);
     const ordered = parseWatched(keyspace, { ...part, keyspace: keyspace.name });
     const rows = ordered.readRows(request, { ...options, reverse, firstBatchSize });
     yield { rows, order: 'window', scale: randomScale(random) };
   }
-  const rows = watched.readRows(request, options);
-  if (watched.kind === 'index') yield { rows, order: 'none', scale: randomScale(random) };
-  else yield { rows, order: 'key', scale: 1 };
+  const selected = { rows: watched.readRows(request, options), isFallback: true };
+  if (watched.kind === 'index') yield { ...selected, order: 'none', scale: randomScale(random) };
+  else yield { ...selected, order: 'key', scale: 1 };
+  if (own && !isOwnFirst) yield scanOwn(own);
+}
+
+/** An index lists a record in conflict at the place of each version, and then lacks the window's order. */
+function scannableWindow(request: UserRequest, filter: LiveFilter | undefined) {
+  if (!filter?.window?.scan || filter.related.length > 0 || hasSiblings(request)) return undefined;
+  return { ...filter.window.scan, size: filter.window.size };
 }
 
 function needsRows({ isDecided, rule: { condition } }: Candidate): boolean {

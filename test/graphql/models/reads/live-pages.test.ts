@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { StoreError } from '../../../../src/base/errors.ts';
 import { seededRandom } from '../../../../src/base/runtime/random.ts';
 import { Admission } from '../../../../src/security/quotas/admission.ts';
 import { admin, user } from '../support.ts';
@@ -175,3 +176,103 @@ test('each condition on a relation takes one subscription of the quota until it 
     await first.disconnect();
     expect(admission.longLivedCount).toBe(0);
   }));
+
+test("a page under a timed rule reads only the user's own records", () =>
+  withTasks(
+    async ({ world, services, store, write, watch }) => {
+      const value = JSON.stringify(task());
+      const items = Array.from({ length: 100 }, (_item, n) => ({ key: `t${n}`, value }));
+      await store.putMany(admin, { keyspace: 'Task', items }, {});
+      await write('Task', 'z', task({ boardId: 'ada' }));
+      const takeRows = countRows(world, services);
+      const { list } = await watch({ as: ada, where: '{}', window: { size: 10 } });
+      expect([[...list.keys()], takeRows()]).toEqual([['z'], 1]);
+    },
+    { schema: schemaOf(`value.boardId == auth.sub && ${byTime}`) },
+  ));
+
+test.each([byValue, `${byValue} && ${byBoard}`])(
+  'a filter on a relation whose query fails reveals no hidden write under %s',
+  (rule) =>
+    withTasks(
+      async ({ world, services, write, watch }) => {
+        await write('Board', 'b1', { name: 'Launch' });
+        for (const id of ['t', 'u']) await write('Task', id, task());
+        const { scan } = services.store;
+        services.store.scan = () => Promise.reject(new StoreError('LIMIT_EXCEEDED', 'Too many.'));
+        const subscriber = await watch({ as: ada, where: isOnLaunch });
+        services.store.scan = scan;
+        await write('Task', 'secret', task({ title: 'hidden' }));
+        await write('Board', 'secret', { name: 'hidden' });
+        await world.sleep(3_000);
+        expect(subscriber.take()).toEqual([]);
+        await write('Task', 't', task({ title: 'hidden' }));
+        await write('Task', 'u', null);
+        await world.sleep(3_000);
+        expect(subscriber.list.size).toBe(0);
+      },
+      { schema: schemaOf(rule, "value.name != 'hidden'") },
+    ),
+);
+
+/** Adds tasks that need more lookups than a view keeps. They sort before the others. */
+async function exceedLookups(store) {
+  for (const part of 'abc') {
+    const items = Array.from({ length: 340 }, (_item, n) => ({
+      key: part + n,
+      value: JSON.stringify(task({ boardId: part + n, title: 'A' })),
+    }));
+    await store.putMany(admin, { keyspace: 'Task', items }, {});
+  }
+}
+
+test('a record that the time has revealed beyond the scan leaves without a gap', () =>
+  withTasks(
+    async ({ world, services, store, write, watch }) => {
+      await exceedLookups(store);
+      await write('Board', 'b', { name: 'Launch' });
+      const from = new Date(services.clock.nowMs() + 8_000).toISOString();
+      await write('Task', 't', task({ boardId: 'b', from }));
+      await world.sleep(3_000);
+      const subscriber = await watch({ as: ada, where: '{}', args: 'consistency: QUORUM' });
+      // Such a view gets two gaps when the feed of its lookups starts.
+      await world.sleep(4_000);
+      expect([subscriber.list.has('t'), subscriber.take()]).toEqual([false, ['gap', 'gap']]);
+      await world.sleep(10_000);
+      expect([subscriber.list.has('t'), subscriber.take()]).toEqual([true, ['gap']]);
+      await write('Task', 't', null);
+      await world.sleep(1_000);
+      expect(subscriber.take()).toEqual(['-t']);
+    },
+    { schema: schemaOf(`${byBoard} && ${byTime}`) },
+  ));
+
+test("a scan that reaches its limit continues in the rules' index, and so needs no gaps", () =>
+  withTasks(
+    async ({ world, store, write, watch }) => {
+      await exceedLookups(store);
+      await write('Board', 'ada', { name: 'Launch' });
+      await write('Task', 't', task({ boardId: 'ada' }));
+      const subscriber = await watch({ as: ada, where: '{ boardId: { gte: "a" } }' });
+      await write('Board', 'other', { name: 'Launch' });
+      await world.sleep(12_000);
+      expect([[...subscriber.list.keys()], subscriber.take()]).toEqual([['t'], []]);
+    },
+    { schema: schemaOf(`${byBoard} && value.boardId == auth.sub && ${byTime}`) },
+  ));
+
+test('a window does not count a record in conflict at the place of its other version', () =>
+  withTasks(
+    async ({ world, put, write, watch }) => {
+      await write('Task', 't', task());
+      for (const id of ['u', 'v'])
+        for (const title of 'AZ') await put('Task', id, task({ title }), { overwrite: false });
+      await world.sleep(2_000);
+      const subscriber = await watch({ as: ada, where: onBoard, ...pageOf(1) });
+      expect([...subscriber.list.keys()]).toEqual(['t']);
+      await write('Task', 't', task({ boardId: 'b2' }));
+      await world.sleep(3_000);
+      expect([...subscriber.list.keys()]).toEqual(['u']);
+    },
+    { schema: schemaOf(byTime).replace('Task @model', '$&(conflicts: SIBLINGS)') },
+  ));
