@@ -120,7 +120,9 @@ export function feedRequest(operation: TypedOperation, target: Target, level?: s
   const isWhole = !target.index && !target.where && !target.own['prefix'];
   const { name, args } = rootOf(isWhole ? { ...target, where: {} } : target);
   const field = operation.models.schema.getSubscriptionType()?.getFields()[`${name}Changed`];
-  const call = writer.call(field, { ...args, consistency: level });
+  // With a filter, a user follows only the index ranges that the rules choose.
+  const filtered = !target.index && !isRecord(target) && { where: target.where ?? {} };
+  const call = writer.call(field, { ...args, ...filtered, consistency: level });
   const bookmark = `... on ${generatedName(target.model, 'FeedBookmark')} { isStalled }`;
   return writer.finish('subscription', `event: ${call} { __typename ${bookmark} }`);
 }
