@@ -124,3 +124,45 @@ test('a subscription follows the key that new rules look up, and leaves the old 
     await world.sleep(2_000);
     expect(take()).toContain('gap');
   }));
+
+test("a gap follows if a user loses a board before its first task's event arrives", () =>
+  withAccess(
+    async ({ world, here, there }) => {
+      const set = (key, users) =>
+        there.put(admin, key, { users }, { keyspace: 'members', overwrite: true, level: 'QUORUM' });
+      await here.index('byBoard', ['/board']);
+      for (const board of ['b', 'new']) await set(board, ['ada']);
+      const [ofAll, ofOne] = [
+        await follow(here, ada, { index: 'byBoard' }),
+        await follow(here, ada, ofBoard),
+      ];
+      isolate(world, world.gateways[0], 'r0', 'r1', 'r2');
+      // Ada can read the task at the other gateway between these two writes.
+      await there.put(admin, 't', { board: 'new' });
+      await set('new', []);
+      world.network.heal();
+      await world.sleep(10_000);
+      expect(ofAll()).toEqual([]);
+      await world.sleep(300_000);
+      expect([ofAll(), ofOne()]).toEqual([['gap'], []]);
+    },
+    { rules: rulesOf('value.board').slice(1), conflicts: 'MERGE' },
+  ));
+
+test('a subscription is stalled while it cannot follow the members', () =>
+  withTwelve(async ({ world, here }) => {
+    const app = world.keyspaces.find(({ name }) => name === 'app');
+    const others = world.servers.filter(({ id }) => !world.owners(app, 't').includes(id));
+    const events = await here.feed.subscribe(ada, { keyspace: 'app', index: 'byBoard' });
+    isolate(world, world.gateways[0], ...others.map(({ id }) => id));
+    let isStalled;
+    void (async () => {
+      for await (const event of events)
+        if (event.__typename === 'FeedBookmark') ({ isStalled } = event);
+    })();
+    await world.sleep(15_000);
+    expect(isStalled).toBe(true);
+    world.network.heal();
+    await world.sleep(15_000);
+    expect(isStalled).toBeUndefined();
+  }));

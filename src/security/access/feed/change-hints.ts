@@ -4,6 +4,7 @@ import type { LookupResult } from '../../../data/rules/scope.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Entry } from '../../../data/service/store.ts';
 import { lookupResultOf, type Lookup } from '../lookups/lookup-reader.ts';
+import { StoreError } from '../../../base/errors.ts';
 
 /** How often a lookup is reread if the keyspace's feed is unavailable, and as a backstop if it is live. */
 const rereadMs = { withoutFeed: 750, withFeed: 60_000 };
@@ -25,6 +26,8 @@ export type StatesOf = (key: string) => readonly LookupResult[] | undefined;
 export class ChangeHints {
   /** Resolves once the first attempt to follow the feed has succeeded or failed. */
   readonly started: Promise<void>;
+  /** True while the feed reaches too few replicas. It reports the missed changes afterward. */
+  isStalled = false;
   readonly #clock: Clock;
   readonly #subscribe: () => ReturnType<Feed['subscribe']>;
   /** When each key was last reported. Oldest first. */
@@ -101,7 +104,8 @@ export class ChangeHints {
       this.#completeSinceMs = this.#clock.monotonicMs();
       onAttempt();
       for await (const event of this.#events) this.#record(event);
-    } catch {
+    } catch (error) {
+      this.isStalled = error instanceof StoreError && error.code === 'QUORUM_UNAVAILABLE';
       // The keyspace may not exist, or may not allow subscriptions. Its lookups are polled instead.
       if (!this.isLive) onAttempt();
     }
@@ -112,6 +116,7 @@ export class ChangeHints {
 
   #record(event: ChangeEvent): void {
     const nowMs = this.#clock.monotonicMs();
+    if (event.__typename === 'FeedBookmark') this.isStalled = event.isStalled === true;
     if (event.__typename === 'FeedGap')
       [this.#completeSinceMs, this.#hasLostStates] = [nowMs, true];
     if (event.__typename === 'EntryLeft' && event.skipped) this.#keepState(event.skipped);

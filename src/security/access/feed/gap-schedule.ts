@@ -5,6 +5,7 @@ export const gapReasons = {
   resumed: 'Your access to these keys may have changed while you were disconnected.',
   untracked: 'A key may have entered or left your view. A narrower subscription needs fewer gaps.',
   time: 'Your access to these keys depends on the time, and may have changed.',
+  periodic: 'Your access to these keys may have changed too briefly to be noticed.',
   window: 'Other records have moved into the page.',
   related: 'A related record has changed, which may change the result of the filter.',
   filterResumed: 'The result of the filter may have changed while you were disconnected.',

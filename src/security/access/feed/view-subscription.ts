@@ -27,6 +27,8 @@ export interface SubscriptionDeps extends SourceDeps {
 const queueLimits = { maxLength: 8, maxSize: Infinity };
 /** Every gateway has new rules this long after their change, which is dated before it is committed. */
 const rulesSpreadMs = rulesCacheMs + 500;
+/** See `View.mayMissAccess`. A gap for each suspicious row would reveal hidden writes, so this one follows the clock. */
+const periodicGapMs = 300_000;
 
 /** Passes on the events of a source that a user's view allows and a filter matches. It has one of the two, or both. */
 export class ViewSubscription {
@@ -116,7 +118,8 @@ export class ViewSubscription {
   }
 
   #onPolled(view: View, mayHaveChanged: (keyspace: string) => boolean): void {
-    if (view.isOutdated) return this.#queueRefresh();
+    if (view.isOutdated || this.#isStalled !== this.#hasStalledStream()) this.#queueRefresh();
+    if (view.isOutdated) return;
     if (view.untrackedKeyspaces.some(mayHaveChanged)) {
       this.#tracker.invalidate('untracked');
       this.#gaps.request('untracked');
@@ -129,6 +132,7 @@ export class ViewSubscription {
     const { clock } = this.#deps.coordinator;
     if (view.timetable?.isDue) this.#gaps.request('time');
     else if (view.hasUntrackedTimes) this.#gaps.request('time', clock.monotonicMs() + recheckMs);
+    if (view.mayMissAccess) this.#gaps.request('periodic', clock.monotonicMs() + periodicGapMs);
     if (view.takePastChange()) this.#gaps.repeat('time');
   }
 
@@ -341,7 +345,7 @@ export class ViewSubscription {
 
   #hasStalledStream(): boolean {
     for (const { isStalled } of this.#streams.values()) if (isStalled) return true;
-    return false;
+    return this.#watch?.isStalled() === true;
   }
 
   #pushBookmark(): void {

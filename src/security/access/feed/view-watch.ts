@@ -18,6 +18,8 @@ export interface Watcher {
 export interface Watch {
   readonly stop: Cancel;
   replace(view: View): void;
+  /** Returns true while too few replicas respond to report the changes of the view's lookups. */
+  isStalled(): boolean;
   /** Follows the feeds of the watcher's current view. Resolves once no change of a lookup can pass unnoticed. */
   follow(): Promise<void>;
 }
@@ -51,7 +53,12 @@ export class ViewWatch {
       view.isFeedDown = watcher.view.isFeedDown;
       watcher.view = view;
     };
-    return { stop, replace, follow: () => poll.follow(watcher) };
+    return {
+      stop,
+      replace,
+      follow: () => poll.follow(watcher),
+      isStalled: () => poll.isStalled(watcher),
+    };
   }
 }
 
@@ -88,6 +95,10 @@ class KeyspacePoll {
     const { tenant } = this.#keyspace;
     const reads = await this.#deps.lookupReader.read(tenant, earlier).catch(ignoreUnavailable);
     view.compare(request.keyspace, byId(reads ?? []));
+  }
+
+  isStalled({ view }: Watcher): boolean {
+    return view.feeds.byId.keys().some((id) => this.#hints.get(id)?.isStalled);
   }
 
   stop(): void {

@@ -160,6 +160,14 @@ export class View {
     return this.isDecided || (this.#matches.isFollowed && this.#matches.verdict === 'ALLOW');
   }
 
+  /**
+   * True if the user can read under access that the view never sees: between two checks of the time, or through a lookup
+   * that changes before the first row that needs it arrives.
+   */
+  get mayMissAccess(): boolean {
+    return this.#readsTime || (this.#looksUp && !this.isUniform);
+  }
+
   /** True if a lookup or the time may reveal rows that the view has yet to see. */
   get needsScan(): boolean {
     return !this.isUniform && !this.#isScanned && (this.#looksUp || this.#readsTime);
