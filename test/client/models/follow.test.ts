@@ -1,7 +1,7 @@
 import { gql } from '@apollo/client';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { FeedStart } from '../../../packages/client/src/models/live/feed-start.ts';
-import { createTypedWorld, idsOf, mutations } from '../typed-world.ts';
+import { createTypedWorld, idsOf, mutations, sdl } from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
 
 let world, client;
@@ -133,3 +133,18 @@ test("only the text that Apollo sends is sent, at the query's level", async () =
   );
   expect([...new Set(parts.map(({ level }) => level))]).toEqual(['LOCAL_QUORUM']);
 });
+
+test.each(['tasks', 'tasks(first: 9)'])(
+  'a query that a push has made invalid does not stop another of the same records: %s',
+  async (field) => {
+    await open('{ tasks { nodes { id title } } }');
+    const page = await open(`{ ${field} { nodes { due } } }`);
+    await finish(world.gateway.push('ann', sdl.replace('title: String', '')));
+    world.network.cut();
+    world.network.isDown = false;
+    await pass(60_000);
+    await run(mutations.update, { id: 'a', input: { due: 1 } });
+    await pass(100);
+    expect(page.now.data.tasks.nodes[0].due).toBe(1);
+  },
+);

@@ -2,7 +2,7 @@ import { gql } from '@apollo/client';
 import { expect, test } from '@jest/globals';
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
-import { livenessOf } from '../../../packages/client/src/sync/live-status.ts';
+import { livenessOf, watchLiveStatus } from '../../../packages/client/src/sync/live-status.ts';
 import { until, useGateways } from './support.ts';
 
 const world = useGateways();
@@ -101,4 +101,25 @@ test("a page with more parts than a user's quota is live through one subscriptio
       page.data().boardsByMember.nodes.find(({ id }) => id === boards[7].boardId),
     ).toMatchObject({ tasks: { nodes: [{ title: 'A' }] }, done: { totalCount: 1 } }),
   );
+});
+
+// This test comes last, because it changes the tenant's quota.
+test('a part that is no longer shown gives up its share of the quota', async () => {
+  await world.admin(
+    'mutation { updateTenant(name: "demo", input: { quota: { userSubscriptions: 2 } }) { name } }',
+  );
+  const bob = await world.open('bob');
+  const page = bob.watch(
+    gql('query ($id: ID!) { label(id: $id) { text } labels { totalCount } }'),
+    { id: 'one' },
+  );
+  const becomes = (state) =>
+    until(() => expect(livenessOf(bob.client).current().state).toBe(state));
+  await page.matches({});
+  await becomes('live');
+  const states = [];
+  watchLiveStatus(bob.client, ({ state }) => states.push(state));
+  await page.query.setVariables({ id: 'two' });
+  await until(() => expect(states).toContain('interrupted'));
+  await becomes('live');
 });

@@ -14,7 +14,7 @@ import { Transport } from '../sync/transport.ts';
 import { Author } from './author.ts';
 import { CacheWriter } from './cache/cache-writer.ts';
 import type { PolicySource } from './cache/model-policies.ts';
-import type { Watches } from './cache/watches.ts';
+import { byReliability, type Watches } from './cache/watches.ts';
 import { CatalogSource, noModels } from './catalog-source.ts';
 import { PendingEdits } from './data/edits.ts';
 import { ResponseReader, type AcceptOptions, type Response } from './data/response-reader.ts';
@@ -24,7 +24,7 @@ import { selectedFields, type Request, type Selected } from './documents/selecti
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
 import { pathToRecord, type Site } from './live/parts.ts';
-import { membersOf, type ModelCatalog, type Values } from './schema/catalog.ts';
+import type { ModelCatalog, Values } from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 
 export interface UserModelsDeps {
@@ -151,19 +151,24 @@ export class UserModels implements PolicySource {
 
   /** Returns a field through which a record can be read, preferably of a query that is shown. */
   siteOf(record: RecordState<Values>): Site | undefined {
-    const watched = (isLoaded: boolean) =>
-      [...this.#deps.watches.all]
-        .filter(({ query, isEstablished }) => query && isEstablished === isLoaded)
-        .map(({ options }) => ({ query: options.query, variables: membersOf(options.variables) }));
-    for (const request of [
-      ...watched(true),
-      this.#lastQueries.get(record.collection),
-      ...watched(false),
-    ]) {
-      const path = request && pathToRecord(this.catalog, record, selectedFields(request));
-      if (path) return { request, path, id: record.id };
-    }
-    return undefined;
+    const siteIn = (request: Request, fields: readonly Selected[]) => {
+      const path = pathToRecord(this.catalog, record, fields);
+      return path && { request, path, id: record.id };
+    };
+    const watch = [...this.#deps.watches.all]
+      .sort(byReliability)
+      .find(({ query, fields }) => query && pathToRecord(this.catalog, record, fields));
+    const last = watch?.isEstablished ? undefined : this.#lastQueries.get(record.collection);
+    return (
+      (last && siteIn(last, selectedFields(last))) ?? (watch && siteIn(watch.request, watch.fields))
+    );
+  }
+
+  /** Lets other queries serve the lists and records that they share with an invalid or untrusted one. */
+  noteRefusal({ request }: Site): void {
+    const at = this.data.tick();
+    for (const watch of this.#deps.watches.all)
+      if (watch.options.query === request.query) watch.refusedAt = at;
   }
 
   acceptFirstPage(list: ModelList, page: Page): void {

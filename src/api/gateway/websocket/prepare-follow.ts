@@ -25,8 +25,9 @@ export async function prepareFollow(
   const { source, payload, options, api } = message;
   const { engine, services } = deps;
   const document = engine.parse(source);
-  const models = await engine.selectSchema(document, options.principal, { api });
-  const errors = engine.validate(document, options.principal, { models });
+  const { principal, preferences } = options;
+  const models = await engine.selectSchema(document, principal, { api, preferences });
+  const errors = engine.validate(document, principal, { models });
   if (errors.length > 0) return { errors };
   if (!models) throw badInput('Only a query of models can be followed.', 'extensions.quorate');
   const context = createRequestContext(services, options);
@@ -46,9 +47,20 @@ export async function prepareFollow(
   };
 }
 
-function runnerOf({ options, api }: Message, { engine, services, prepareOne }: Deps): FollowDeps {
+function runnerOf(
+  { payload: given, options, api }: Message,
+  { engine, services, prepareOne }: Deps,
+): FollowDeps {
   const { principal, preferences, arrival } = options;
   const { records, meta } = preferences.quorate ?? {};
+  // Plugins may read the operation's name and the application's own extensions.
+  const { operationName } = given;
+  const extensions = {
+    ...given.extensions,
+    quorate: undefined,
+    persistedQuery: undefined,
+    noCache: true,
+  };
   const prepare = async ({ query, variables, hasRecords, liveWindow }: DerivedRequest) => {
     services.admission.chargeUser(principal);
     // The text is derived from an admitted document.
@@ -63,7 +75,7 @@ function runnerOf({ options, api }: Message, { engine, services, prepareOne }: D
       variablesSource: () => undefined,
       liveWindow,
     };
-    const payload = { query, variables, extensions: { noCache: true } };
+    const payload = { query, operationName, variables, extensions };
     const prepared = await prepareOne({ source, payload, options: own, api });
     if ('errors' in prepared) throw prepared.errors[0] as Error;
     return prepared;

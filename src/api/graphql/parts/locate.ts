@@ -68,7 +68,7 @@ interface Tree {
 
 const summaryFields = ['totalCount', 'aggregate', 'groups'];
 const rowFields = ['nodes', 'edges', 'pageInfo'];
-/** Each set of variables takes a pass over the document, and each part one over its filter. */
+/** Each set of variables takes a pass along its parts' paths, and each part one over its filter and summary. */
 const maxVariableSets = 100;
 const maxFilterChars = 2_097_152;
 
@@ -86,7 +86,9 @@ export function createLocator(operation: TypedOperation): (part: Part, at: numbe
     if (!trees.has(text) && trees.size >= maxVariableSets)
       throw refuse(`The parts have too many sets of variables (limit ${maxVariableSets}).`);
     if (chars > maxFilterChars)
-      throw refuse(`The parts' filters are too large (limit ${maxFilterChars} characters).`);
+      throw refuse(
+        `The parts' filters and summaries are too large (limit ${maxFilterChars} characters).`,
+      );
     const tree = trees.get(text) ?? treeOf(operation, definition, part);
     trees.set(text, tree);
     if (tree instanceof Error) throw tree;
@@ -95,10 +97,18 @@ export function createLocator(operation: TypedOperation): (part: Part, at: numbe
       throw refuse(
         `Part ${at} needs the "path" of a field that selects its ${part.kind}, and an "id" that the query allows, unless it is a root list.`,
       );
-    const summaryArguments = found.summary?.map(({ args }) => args);
-    chars += stringifyResult([found.own, found.where, found.orderBy, summaryArguments]).length;
+    chars +=
+      stringifyResult([found.own, found.where, found.orderBy]).length +
+      charsOf(found.summary ?? []);
     return { ...found, part, at };
   };
+}
+
+function charsOf(selected: readonly Selected[]): number {
+  return selected.reduce(
+    (sum, { key, args, fields }) => sum + stringifyResult({ key, args }).length + charsOf(fields),
+    0,
+  );
 }
 
 function treeOf(
@@ -122,9 +132,20 @@ function treeOf(
         const definition = (type as Partial<GraphQLObjectType>).getFields?.()[node.name.value];
         if (!definition) return [];
         const inner = same.flatMap(({ selectionSet }) => selectionSet ?? []);
-        const fields = collect(getNamedType(definition.type), inner);
-        const args = getArgumentValues(definition, node, variables);
-        return { key, definition, node, fields, args };
+        let fields: Selected[] | undefined;
+        let args: Values | undefined;
+        // No quota pays for the fields that no part uses, so they are never expanded.
+        return {
+          key,
+          definition,
+          node,
+          get fields() {
+            return (fields ??= collect(getNamedType(definition.type), inner));
+          },
+          get args() {
+            return (args ??= getArgumentValues(definition, node, variables));
+          },
+        };
       },
     );
   };

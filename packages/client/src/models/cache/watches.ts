@@ -1,6 +1,6 @@
 import { ObservableQuery, type Cache, type InMemoryCache } from '@apollo/client';
 import { inheritedLevel } from '../../links/named-level.ts';
-import { selectedFields, type Selected } from '../documents/selections.ts';
+import { selectedFields, type Request, type Selected } from '../documents/selections.ts';
 import { membersOf } from '../schema/catalog.ts';
 
 /** A query or a fragment that the application watches. */
@@ -8,22 +8,25 @@ export class Watch {
   readonly options: Cache.WatchOptions;
   /** Whether the cache has had all of its data. From then on, a relation that is still loading must not blank it. */
   isEstablished = false;
+  /** When a gateway last refused to read or follow through its document, in the engine's logical time. */
+  refusedAt = 0;
   #fields: readonly Selected[] | undefined;
 
   constructor(options: Cache.WatchOptions) {
     this.options = options;
   }
 
+  get request(): Request {
+    return { query: this.options.query, variables: membersOf(this.options.variables) };
+  }
+
   get fields(): readonly Selected[] {
-    const { query, variables } = this.options;
-    return (this.#fields ??= selectedFields({ query, variables: membersOf(variables) }));
+    return (this.#fields ??= selectedFields(this.request));
   }
 
   /** The read level of the fields that name none, if the query sets one. */
   get level(): unknown {
-    const { query, variables } = this.options;
-    const request = { query, variables: membersOf(variables) };
-    return inheritedLevel(request, this.query?.options.context, 'read');
+    return inheritedLevel(this.request, this.query?.options.context, 'read');
   }
 
   get query(): ObservableQuery | undefined {
@@ -37,6 +40,12 @@ export class Watch {
     const { live = byDefault } = membersOf(options.context);
     return live !== false;
   }
+}
+
+/** Puts first the watches whose documents a gateway is most likely to accept. Those that it has refused take turns. */
+export function byReliability(a: Watch, b: Watch): number {
+  const rank = ({ isEstablished, query }: Watch) => (isEstablished ? 0 : 1) + (query ? 0 : 2);
+  return rank(a) - rank(b) || a.refusedAt - b.refusedAt;
 }
 
 export interface WatchListeners {

@@ -2,12 +2,12 @@ import type { Details } from '../../sync/list-state.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { Demand, Follower } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
-import type { Watch } from '../cache/watches.ts';
+import { byReliability, type Watch } from '../cache/watches.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { summaryFields } from '../data/summary-fields.ts';
 import { findRoundedLiteral } from '../documents/rounded-literals.ts';
 import { lacksOperand, named, type Selected } from '../documents/selections.ts';
-import { membersOf, type ModelCatalog, type Model, type Values } from '../schema/catalog.ts';
+import type { ModelCatalog, Model, Values } from '../schema/catalog.ts';
 import {
   relatedListOf,
   rootListOf,
@@ -52,15 +52,13 @@ export class ModelDemand implements Demand<Values> {
     this.#provisional = provisional;
   }
 
-  /** Returns the fields that show a list or get a record. Queries that have loaded come first, since others may be invalid. */
+  /** Returns the fields that show a list or get a record, the most reliable first. */
   sitesOf(follower: Follower<Values>): WatchedSite[] {
-    const rank = ({ watch }: WatchedSite) => (watch.isEstablished ? 0 : 1) + (watch.query ? 0 : 2);
-    return (this.#sites.get(follower) ?? []).sort((a, b) => rank(a) - rank(b));
+    return (this.#sites.get(follower) ?? []).sort((a, b) => byReliability(a.watch, b.watch));
   }
 
   add(watch: Watch, isLive: boolean): void {
-    const request = { query: watch.options.query, variables: membersOf(watch.options.variables) };
-    const shared = { watch, request, isLive, progress: { isComplete: true } };
+    const shared = { watch, request: watch.request, isLive, progress: { isComplete: true } };
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
     if (findRoundedLiteral(this.#catalog, watch.options.query)) return;

@@ -22,6 +22,7 @@ export interface ModelHost {
   readonly noteVersion: (version: number) => void;
   extend(request: Request): Request;
   accept(request: Request, response: Response, options: AcceptOptions): unknown;
+  noteRefusal(site: Site): void;
   levelsOf(owner: ModelList | string): unknown[];
   siteOf(record: RecordState<Values>): Site | undefined;
 }

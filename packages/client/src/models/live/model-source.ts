@@ -224,7 +224,10 @@ export class ModelSource implements Source<Values> {
     const request = models.extend(requestFor(parts, (read) => ({ read, ...counts })));
     const startedAt = models.data.tick();
     const response = await exchange(models.transport, request, {});
-    if (isDocumentRefused(response)) await models.source.refresh();
+    if (isDocumentRefused(response)) {
+      models.noteRefusal(parts[0] as Part);
+      await models.source.refresh();
+    }
     if (response.data && !extensionOf(response)) throw unsupportedError();
     await handlers.onResponse?.();
     models.accept(request, response, { kind, startedAt, ...handlers });

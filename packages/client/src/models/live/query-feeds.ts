@@ -1,10 +1,13 @@
 /** Carries the engine's feeds over one subscription for each query. */
 import { Observable } from '@apollo/client';
+import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import type { DocumentNode } from 'graphql';
 import { isZeroRevision } from '../../access.ts';
+import { hasCode } from '../../errors.ts';
 import { extensionOf } from '../../links/extension.ts';
 import { ListState } from '../../sync/list-state.ts';
 import { type FeedEvent, type Follower, type Target, stalledEvent } from '../../sync/source.ts';
+import { byReliability } from '../cache/watches.ts';
 import type { Response } from '../data/response-reader.ts';
 import { errorsOf, isDocumentRefused } from '../exchange.ts';
 import { generatedName, membersOf, modelType, type Model, type Values } from '../schema/catalog.ts';
@@ -27,6 +30,8 @@ interface Listener {
   };
   /** Whether it may still wait for its query's response. */
   mayWait: boolean;
+  /** Set once the gateway has stopped following its parts. */
+  hasFailed?: true;
 }
 
 interface ListenedPart extends FollowedPart {
@@ -164,7 +169,9 @@ export class QueryFeeds {
     const followers = listener.followers();
     const leaders = followers.some(showsRecords) ? followers.filter(showsRecords) : followers;
     const sites = leaders.flatMap((follower) => demand.sitesOf(follower));
-    const lead = sites.find(({ watch }) => watch.isEstablished || !listener.mayWait);
+    const lead = sites
+      .sort((a, b) => byReliability(a.watch, b.watch))
+      .find(({ watch }) => watch.isEstablished || !listener.mayWait);
     if (!model || !lead) return [];
     const { level, window } = this.optionsOf(model, followers);
     return followers.flatMap((follower) => {
@@ -211,8 +218,7 @@ export class QueryFeeds {
     const context = { quorateRestart: false, quorateExtension: extension };
     const subscription = models.transport.observe(query, variables, context).subscribe({
       next: (result) => this.#onResult(parts, start, result),
-      error: (error: unknown) =>
-        listenersOf(parts).forEach(({ observer }) => observer.error(error)),
+      error: (error: unknown) => this.#fail(parts, error),
       complete: () => listenersOf(parts).forEach(({ observer }) => observer.complete()),
     });
     this.#open.add({ parts, close: () => subscription.unsubscribe() });
@@ -225,14 +231,27 @@ export class QueryFeeds {
     const data = membersOf(response.data);
     if (!named || !response.data) {
       if (isDocumentRefused(response)) this.#models.source.refresh().catch(() => undefined);
-      const error = response.data ? unsupportedError() : errorsOf(response);
-      for (const { observer } of listenersOf(parts)) observer.error(error);
+      this.#fail(parts, response.data ? unsupportedError() : errorsOf(response));
     } else if (isStart) {
       this.#models.noteVersion(schemaVersion);
       for (const { observer } of listenersOf(parts)) observer.next({ type: 'bookmark' });
       for (const [at, part] of all.entries())
         if (`p${at}` in data && !part.listener.observer.closed) start.accept(part, data[`p${at}`]);
     } else if (parts[0]) this.#onEvent(parts[0], listenersOf(parts), response);
+  }
+
+  #fail(parts: readonly ListenedPart[], error: unknown): void {
+    if (parts[0] && CombinedGraphQLErrors.is(error) && isDocumentRefused(error))
+      this.#models.noteRefusal(parts[0]);
+    for (const listener of listenersOf(parts)) {
+      listener.hasFailed = true;
+      listener.observer.error(error);
+    }
+    if (!hasCode(error, 'LIMIT_EXCEEDED')) return;
+    // A part that is no longer needed counts toward the quota until its subscription is replaced.
+    for (const { parts: others } of this.#open)
+      if (others.some(({ listener }) => listener.observer.closed && !listener.hasFailed))
+        restart(others);
   }
 
   #onEvent({ model, request }: ListenedPart, listeners: Set<Listener>, response: Response): void {
