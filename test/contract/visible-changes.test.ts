@@ -234,6 +234,7 @@ const clauses = {
   '0014_retired_cells.sql': ['migration'],
   // The entries follow `cells.terms`, within the statement that changes it.
   '0024_secondary_indexes.sql': ['trigger', 'trigger'],
+  '0031_log_removed_terms.sql': ['trigger', 'trigger'],
 };
 
 describe.each([

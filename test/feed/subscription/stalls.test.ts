@@ -17,6 +17,9 @@ test.each([{}, { index: null, equal: null }])(
         };
         expect(await stalledAfter(0, 'crash')).toEqual(['ALL']);
         expect(await stalledAfter(1, 'crash')).toEqual(levels);
+        const late = await watch(here, args);
+        await world.sleep(10);
+        expect(late.isStalled).toBe(true);
         expect(await stalledAfter(0, 'recover')).toEqual(['ALL']);
         expect(await stalledAfter(1, 'recover')).toEqual([]);
       },

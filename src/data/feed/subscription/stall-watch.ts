@@ -21,9 +21,9 @@ export class StallWatch {
   }
 
   /** Call it whenever the subscription may have lost a replica. */
-  check(): void {
+  check(delayMs = checkMs): void {
     if (this.#cancel || this.#isHealthy()) return;
-    this.#cancel = this.#clock.after(checkMs, () => {
+    this.#cancel = this.#clock.after(delayMs, () => {
       const wasStalled = this.isStalled;
       this.#cancel = undefined;
       this.isStalled = !this.#isHealthy();

@@ -109,7 +109,8 @@ export class Subscription<T> implements Subscriber {
     if (gap && this.#query) this.#progress.skipToTails(clock.nowMs());
     if (gap) this.#emitGap(gap);
     this.#query?.start();
-    this.#stalls.check();
+    // The start has already waited for the replicas.
+    this.#stalls.check(0);
     this.#warmUp = this.#catchUp.warmUpAll();
     void this.#catchUpWith(this.#progress.replicasIn('catching'), true);
     this.#scheduleBookmark();

@@ -11,7 +11,10 @@ export function recordName({ keyspace, key }: RecordRef): string {
 }
 
 /** Also stands for a record that the access rules hide. */
-export function notFoundError(ref: RecordRef, advice = 'Check the ID.'): StoreError {
+export function notFoundError(
+  ref: RecordRef,
+  advice = 'Check the ID, and that you may read it.',
+): StoreError {
   return new StoreError('NOT_FOUND', `${recordName(ref)} does not exist. ${advice}`, { ...ref });
 }
 

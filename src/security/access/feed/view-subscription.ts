@@ -191,7 +191,7 @@ export class ViewSubscription {
     if (event.__typename === 'FeedGap') return this.#refresh(event.reason);
     if (await this.#followSchema()) return;
     this.#setStalled(this.#source.events, event.isStalled);
-    if (!event.isStalled) this.#isInSnapshot = this.#tracker.hasOnlySnapshot = false;
+    this.#isInSnapshot = this.#tracker.hasOnlySnapshot = false;
     this.#pushBookmark();
   }
 
