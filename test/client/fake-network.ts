@@ -19,7 +19,7 @@ export function tokenOf(user: string, claims = {}): string {
   return `e30.${Buffer.from(JSON.stringify(payload)).toString('base64url')}.x`;
 }
 
-/** Tells the client's own reads from the application's operations, whose documents they use. */
+/** Distinguishes the client's own reads from the application's operations, whose documents they use. */
 export const nameOf = ({ operationName, extensions }) =>
   extensions?.quorate?.read ? 'reread' : operationName;
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 
-/** What a live query showed, beside the result of the same query sent fresh. */
+/** The result of a live query, beside that of the same query sent fresh. */
 export interface Comparison {
   readonly page: string;
   readonly shown: unknown;

@@ -37,7 +37,7 @@ export interface Defects {
   readonly feed?: (feed: Feed, world: World) => Feed;
   /** Wraps the feed above the access rules, which the GraphQL engine uses. */
   readonly userFeed?: (feed: Feed) => Feed;
-  /** Replaces the clock by which the access rules of subscriptions tell the time. */
+  /** Replaces the clock by which the access rules of subscriptions read the time. */
   readonly userFeedClock?: (clock: Clock) => Clock;
   /** Rewrites the body of each HTTP response to the real client. */
   readonly response?: (body: string) => string;

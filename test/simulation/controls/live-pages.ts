@@ -61,7 +61,7 @@ export const livePageControls: readonly Control[] = [
   {
     name: "a user's feed does not say that it has stalled",
     scenario,
-    violation: /^nobody is told/,
+    violation: /^no status reports/,
     defects: () => dropping(({ isStalled }) => isStalled),
   },
   {

@@ -6,7 +6,7 @@ export type Extension = Readonly<Record<string, unknown>>;
 export interface ExtensionContext {
   /** Whether a gateway has replied to the extension. */
   readonly quorateHasExtension?: boolean | undefined;
-  /** What `Transport` sends as the extension. */
+  /** The extension that `Transport` sends. */
   readonly quorateExtension?: Extension | undefined;
 }
 

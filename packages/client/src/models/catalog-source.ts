@@ -19,7 +19,7 @@ export interface CatalogDeps {
   readonly onChange: (catalog: ModelCatalog) => void;
 }
 
-/** What a gateway sends beside the models in a reply. */
+/** The members of a reply beside the models. */
 interface Details {
   readonly digest?: string | undefined;
   readonly customMutations?: readonly string[] | undefined;

@@ -22,7 +22,7 @@ const parsers = {
   writes: parseWrites,
 };
 
-/** What a request asks for beyond its document. */
+/** The additions that a request asks for. */
 export type QuorateExtension = {
   readonly [Name in keyof typeof parsers]?: ReturnType<(typeof parsers)[Name]>;
 };
@@ -40,7 +40,7 @@ export function parseExtension(value: unknown): QuorateExtension | undefined {
   return parsed;
 }
 
-/** Adds the response's `extensions.quorate`. Its presence tells a client that the gateway knows the extension. */
+/** Adds the response's `extensions.quorate`. Its presence shows that the gateway knows the extension. */
 export function withReply(result: ExecutionResult, reply: object | undefined): ExecutionResult {
   return reply ? withExtension(result, 'quorate', reply) : result;
 }

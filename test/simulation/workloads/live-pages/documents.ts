@@ -76,7 +76,7 @@ export const queries: readonly Query[] = [
   query('BoardsWithOffers', ['Offer'], `boards(where: { offers: { some: { ${isOpen} } } }, first: 5) { ${rows} }`),
 ];
 
-/** The rows make every item known to the client, which can then tell what an edit does to the count. */
+/** The rows make every item known to the client, which can then compute what an edit does to the count. */
 export const itemCount = query(
   'OpenItemCount',
   [],

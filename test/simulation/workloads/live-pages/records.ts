@@ -8,7 +8,7 @@ import { mutations } from './documents.ts';
 import type { Model } from './schema.ts';
 
 export const users = ['ada', 'ben'];
-/** Users come and go on these boards. Nobody is ever a member of the board `vault`. */
+/** Users come and go on these boards. No user is ever a member of the board `vault`. */
 export const sharedBoards = ['red', 'red', 'blue'];
 /** Records expire, and offers start and end, within this time of their write. */
 export const timedMs = 4_000;
@@ -64,7 +64,7 @@ export class Records {
     return errors?.[0];
   }
 
-  /** Removes a user from a board for good. Call it without faults. Later titles there are hidden from that user. */
+  /** Removes a user from a board permanently. Call it without faults. Later titles there are hidden from that user. */
   async expel(user: string, board: string): Promise<void> {
     const members = this.#audiences[board].filter((member) => member !== user);
     await this.#require(update('Board', board, { members }));

@@ -159,7 +159,7 @@ export class Site {
     visitor.browser.latencyMs = 0;
   }
 
-  /** Keeps the changes from the pages for long. Each page must be current all the same, or its user must be told. */
+  /** Keeps the changes from the pages for long. Each page must be current all the same, or report that it is not. */
   async #obstruct(): Promise<void> {
     const world = this.#world;
     world.note('round with an obstacle starts');
@@ -173,7 +173,7 @@ export class Site {
     await this.#repeat(6, 100, () => this.#write('QUORUM', 0));
     await world.sleep(1_000);
     const stale = await awaitPages(this.#driver, pages, reportMs, isReported);
-    this.#findings.push(...stale.map((sentence) => `nobody is told that ${sentence}`));
+    this.#findings.push(...stale.map((sentence) => `no status reports that ${sentence}`));
     countPath('pages reported as not live', this.#pages.filter(isReported).length);
     for (const { browser } of this.#visitors) browser.block('nothing');
   }

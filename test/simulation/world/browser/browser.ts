@@ -51,7 +51,7 @@ function browsersOf(world: World): Map<string, Browser> {
 export class Browser {
   readonly user: string;
   readonly client: ApolloClient;
-  /** What the application has been told about its live queries. */
+  /** The status that the application has received. */
   status: LiveStatus = { state: 'live' };
   /** Added to the delay of each message. */
   latencyMs = 0;

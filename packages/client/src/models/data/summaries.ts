@@ -16,7 +16,7 @@ import { emptySummary, limitedCount, merge, leavesOf, upToOf, without } from './
 import type { SummaryResponse } from './summary-response.ts';
 
 type ModelRecord = RecordState<Values>;
-/** A record's values if it matches, null if it does not, and undefined if the client cannot tell. */
+/** A record's values if it matches, null if it does not, and undefined if the client cannot decide. */
 type Match = Values | null | undefined;
 
 export interface SummariesDeps {

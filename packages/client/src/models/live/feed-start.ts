@@ -1,4 +1,4 @@
-/** Takes in the results that a gateway reads when a feed has started, which spare the client a read of its own. */
+/** Takes in the results that a gateway reads when a feed has started, which save the client a request. */
 import { canonicalStringify } from '@apollo/client/utilities';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';

@@ -162,7 +162,7 @@ export class QueryFeeds {
     return due;
   }
 
-  /** A follower that only another document shows gets the feed's events too, but needs a read of its own. */
+  /** A follower that only another document shows gets the feed's events too, but needs a separate read. */
   #partsOf(listener: Listener): ListenedPart[] {
     const { demand, catalog } = this.#models;
     const model = catalog.model(listener.target.collection);

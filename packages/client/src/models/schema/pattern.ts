@@ -20,7 +20,7 @@ const classes: Readonly<Record<string, string>> = {
 const repetitions: Readonly<Record<string, string>> = { '*': '0,', '+': '1,', '?': '0,1' };
 const maxSteps = 500_000;
 
-/** Returns whether a valid pattern matches anywhere in the text, or undefined if only a gateway can tell. */
+/** Returns whether a valid pattern matches anywhere in the text, or undefined if only a gateway can decide. */
 export function matchesPattern(pattern: string, text: string): boolean | undefined {
   const tokens: string[] = pattern.match(token) ?? [];
   // In a class, the expansion of `\s` would form a range with a hyphen after it.
