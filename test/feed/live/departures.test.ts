@@ -1,9 +1,10 @@
 import { expect, jest, test } from '@jest/globals';
 import { gapReasons } from '../../../src/data/feed/resume/replica-progress.ts';
-import { isolate, put, remove, watch, withIndex, ofAda } from './support.ts';
+import { isolate, put, remove, watch, withIndex, ofAda, interceptReads } from './support.ts';
 import { caller } from '../simulated.ts';
 import { hold } from '../../support/intents.ts';
 import { digestOf } from '../../../src/replication/causality/cell-codec.ts';
+import { SeenKeys } from '../../../src/data/feed/dedup/seen-keys.ts';
 
 const [ada, bob, cy] = ['ada', 'bob', 'cy'].map((owner) => ({ owner }));
 const settleMs = 2_500;
@@ -170,3 +171,26 @@ test('an event that was queued behind a gap has a cursor that covers the expiry 
     },
     { settings: { queueEvents: 5 } },
   ));
+
+test("a key leaves after an older release's cursor, although no row has its removed terms", () => {
+  const log = interceptReads(async (read) => {
+    const page = await read();
+    return { ...page, changes: page.changes.map((one) => ({ ...one, removedTerms: [] })) };
+  });
+  return withIndex(
+    async ({ world, here }) => {
+      await put(here, 'a', ada);
+      const unsent = jest.spyOn(SeenKeys.prototype, 'unsentUs', 'get').mockReturnValue(undefined);
+      const { cursor, close } = await watch(here, {});
+      await close();
+      unsent.mockRestore();
+      await put(here, 'a', bob);
+      // The opening bookmark of a resumed query precedes those rows too.
+      const interrupted = await here.feed.subscribe(caller, { ...ofAda, after: cursor });
+      const resumed = await watch(here, { after: (await interrupted.next()).value.cursor });
+      await world.sleep(settleMs);
+      expect(resumed.log).toEqual(['?a']);
+    },
+    { defects: { log } },
+  );
+});

@@ -50,6 +50,8 @@ export interface LiveQueryOptions {
   readonly read: (key: string, doubted: Cell | undefined) => Promise<LookupResult>;
   /** After a resume, a write up to this time (µs since 1970) may lack a concurrent one that the client has. */
   readonly readsUpToUs: number;
+  /** True if the cursor is from an older release, so that the rows after it may lack their removed terms. */
+  readonly hasOldCursor: boolean;
   /** Set if keys can have siblings. */
   readonly scan: ExpiryScan | undefined;
 }
@@ -77,6 +79,9 @@ interface Unsettled {
   doubted?: Cell | undefined;
 }
 
+/** Each key that has changed since an older release's cursor needs a read. Beyond this many, a gap is cheaper. */
+const maxOldKeys = 100;
+
 type Report = readonly [replica: string, cell: Cell];
 
 /**
@@ -100,11 +105,14 @@ export class LiveQuery {
   #skipped: SkippedStates | undefined;
   /** The latest expiry that a replica has reported. This gateway's clock may be behind it. */
   #expiredAtMs = 0;
+  /** With `hasOldCursor`, the keys that may have left without a removed term. A gap covers them all. */
+  #oldKeys: Set<string> | undefined;
 
   constructor(options: LiveQueryOptions, owner: QueryOwner) {
     const { clock, limits, readLimiter, scan, seen } = options;
     this.#options = options;
     this.#owner = owner;
+    if (options.hasOldCursor) this.#oldKeys = new Set();
     this.#hasExactBounds = options.selections.every(({ exact }) => !exact);
     this.#reads = new PendingReads({
       clock,
@@ -162,11 +170,22 @@ export class LiveQuery {
     return change.isLock ? 'NONE' : this.#options.route.concernOf(change);
   }
 
+  get readsOldRows(): boolean {
+    return this.#oldKeys !== undefined;
+  }
+
   /** `isPast` is true for a change from catch-up, which later changes may have replaced without being routed here. */
   report(replica: string, change: Change, concern: Concern, isPast: boolean): void {
+    if (change.isLock) this.#reportLock(replica, change);
+    else if (!this.#oldKeys || !isPast || concern !== 'NONE')
+      this.#reportWrite(replica, change, concern, isPast);
+    else if (this.#oldKeys.add(change.key).size > maxOldKeys) this.#owner.onGap('backlog');
+    else this.#reportWrite(replica, change, 'UNCERTAIN', isPast);
+  }
+
+  #reportWrite(replica: string, change: Change, concern: Concern, isPast: boolean): void {
     const { seen, limits } = this.#options;
-    const { key, cell, expired, isLock } = change;
-    if (isLock) return this.#reportLock(replica, change);
+    const { key, cell, expired } = change;
     const isNew = !this.#unsettled.has(key);
     if (isNew && concern === 'NONE') return;
     if (isNew) this.#forgetIfPurged(key);
@@ -187,6 +206,7 @@ export class LiveQuery {
   reset(): void {
     for (const key of this.#unsettled.keys()) this.#settle(key);
     [this.#sent, this.#skipped] = [new WeakMap(), undefined];
+    this.#oldKeys = undefined;
     this.#reads.clear();
     this.#expiries.clear();
   }

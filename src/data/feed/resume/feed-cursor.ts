@@ -19,9 +19,9 @@ export interface FeedCursor {
   readonly horizonUs: number;
   /**
    * At ONE, a state that was written by this time (µs since 1970) may lie before the resume points without having been
-   * sent, because a replica had logged it before the original subscription started.
+   * sent, because a replica had logged it before the original subscription started. Older releases leave it out.
    */
-  readonly unsentUs?: number;
+  readonly unsentUs?: number | undefined;
   /** Live queries only: from this time (ms since 1970), a key may have left through an expiry that no log records. */
   readonly staleAtMs?: number;
   readonly points: ReadonlyMap<string, ResumePoint>;

@@ -74,7 +74,7 @@ export class ProgressTracker {
     nowMs: number;
     epoch: number;
     subscribedAtMs: number;
-    unsentUs?: number;
+    unsentUs: number | undefined;
     dispatched: (replica: string) => ChangePosition | undefined;
   }): FeedCursor {
     const points = new Map<string, ResumePoint>();
@@ -84,7 +84,7 @@ export class ProgressTracker {
       const ahead = progress.state === 'live' ? options.dispatched(replica) : undefined;
       points.set(replica, ahead ?? progress.resumePoint);
     }
-    const { nowMs: createdAtMs, epoch, subscribedAtMs, unsentUs = 0 } = options;
+    const { nowMs: createdAtMs, epoch, subscribedAtMs, unsentUs } = options;
     return { createdAtMs, epoch, subscribedAtMs, horizonUs: this.#horizonUs, unsentUs, points };
   }
 

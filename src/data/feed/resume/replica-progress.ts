@@ -47,7 +47,6 @@ export const gapReasons: Readonly<Record<string, string>> = {
   unread: 'A key changed, but too few replicas responded to read its current state.',
   backlog: 'Too much changed in the keyspace for the live query to catch up.',
   expired: 'Entries of the live query may have expired.',
-  upgraded: 'The cursor is from an older release, whose logs do not show which keys have left.',
   behind:
     'Older states may follow: a state that was already delivered may have been erased, or may exist only on a replica that is unavailable or no longer owns the key.',
 };

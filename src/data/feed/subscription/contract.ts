@@ -72,14 +72,11 @@ export interface LookupResult {
 }
 
 /** Returns the key of `gapReasons` for the gap with which a subscription must start, if any. */
-export function openingGap(
-  options: CommonOptions & { readonly selector: Selector },
-): string | undefined {
+export function openingGap(options: CommonOptions): string | undefined {
   const { holders, after, replacement, hasMovedSince, foreignGap = 'foreign' } = options;
   if (replacement) return replacement;
   if (!after) return undefined;
   if ((after.staleAtMs ?? Infinity) <= options.clock.nowMs()) return 'expired';
-  if (options.selector.selections && after.unsentUs === undefined) return 'upgraded';
   if (!options.readsFormerLogs && hasMovedSince(after.epoch)) return 'moved';
   return holders.replicas.some((replica) => after.points.has(replica)) ? undefined : foreignGap;
 }

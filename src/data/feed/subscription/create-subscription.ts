@@ -218,6 +218,7 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
       readLimiter: queries.readLimiter,
     },
     reportsSkipped: reportsSkipped === true,
+    hasOldCursor: common.after !== undefined && common.after.unsentUs === undefined,
     readsUpToUs: common.after && mintsDots ? (clock.nowMs() + limits.warmUpWindowMs) * 1000 : 0,
     read: (key: string, doubted?: Cell) => (doubted ? lookup(key, doubted) : fromQuorum(key)),
     // A merged document expires as a whole, and the other kinds of keyspace keep one version.

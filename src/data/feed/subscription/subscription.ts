@@ -445,6 +445,12 @@ export class Subscription<T> implements Subscriber {
     this.#scheduleBookmark();
   };
 
+  /** Returns true if a cursor must keep the form of an older release's. See `LiveQueryOptions.hasOldCursor`. */
+  #isInOldRows(): boolean {
+    if (!this.#query?.readsOldRows) return false;
+    return this.holders.replicas.some((replica) => this.#progress.get(replica).state !== 'live');
+  }
+
   #close(): void {
     this.#cancelBookmark?.();
     this.#stalls.close();
@@ -466,7 +472,7 @@ export class Subscription<T> implements Subscriber {
       nowMs: clock.nowMs(),
       epoch: epoch(),
       subscribedAtMs,
-      unsentUs: seen.unsentUs,
+      unsentUs: this.#isInOldRows() ? undefined : seen.unsentUs,
       dispatched: (replica) =>
         isIdle && replica !== exactReplica ? hub.dispatchedPosition(replica) : undefined,
     });
