@@ -22,3 +22,6 @@ test.each([
   const run = () => runScenario(scenarioNamed(name), { seed: runSeed, trace: 'hash' });
   expect((await run()).traceHash).toBe((await run()).traceHash);
 });
+
+test('a count follows an expiry although it is read at a gateway whose clock is behind', () =>
+  expectNoViolation('live-pages', 76));

@@ -136,7 +136,7 @@ export class Engine<Value> {
   #attach(list: ListState<Value>, feed: Feed<Value>): void {
     const { phase, readAfter, error } = feed;
     if (list.spec.dependsOn) list.outdate(feed.reportedAt, feed.reportedAtMs);
-    list.gapAtMs = Math.max(list.gapAtMs, feed.gapAtMs);
+    list.unsettledAtMs = Math.max(list.unsettledAtMs, feed.unsettledAtMs);
     const liveAt = phase === 'live' ? readAfter : Infinity;
     // A gap may mean that access has returned.
     if (phase === 'live' && liveAt !== list.liveAt) this.rereads.wake(list);

@@ -144,7 +144,7 @@ export class Feed<Value> {
   /** When the feed last reported a change or a gap, and that moment in Unix milliseconds. */
   reportedAt = 0;
   reportedAtMs = -Infinity;
-  gapAtMs = -Infinity;
+  unsettledAtMs = -Infinity;
   /** Why the last attempt failed, until the feed is live again. */
   error: Error | undefined;
   /** Why the open subscription delivers nothing for now. */
@@ -234,7 +234,7 @@ export class Feed<Value> {
       this.reportedAtMs = Date.now();
       onChange();
     }
-    if (event.type === 'gap') this.gapAtMs = Date.now();
+    if (event.type !== 'changed' && event.type !== 'bookmark') this.unsettledAtMs = Date.now();
     if (event.type === 'left') this.#onLeft(event.id);
     if (event.type === 'changed') this.#onChanged(event.id);
     onEvent();

@@ -43,8 +43,8 @@ export class ListState<Value> {
   /** When an event or a write last may have changed a list that has `dependsOn`, and that moment in Unix milliseconds. */
   outdatedAt = 0;
   outdatedAtMs = -Infinity;
-  /** When the feed last reported a gap, in Unix milliseconds. */
-  gapAtMs = -Infinity;
+  /** When the feed last reported a gap or a departure, which may be an expiry, in Unix milliseconds. */
+  unsettledAtMs = -Infinity;
   /** Whether no quorum was allowed or available for the last read. */
   isWeaklyRead = false;
   /** A record that a read has found after this edge, which proves that more rows follow. */
@@ -107,10 +107,10 @@ export class ListState<Value> {
 
   /**
    * When any gateway can be expected to return the change that last outdated the list, in Unix milliseconds. A quorum has
-   * an event's change already, but another gateway's rules may notice the cause of a gap later.
+   * an event's change already, but another gateway may notice an expiry, or the cause of a gap, later.
    */
   get settledAtMs(): number {
-    const atMs = this.isWeaklyRead ? this.outdatedAtMs : this.gapAtMs;
+    const atMs = this.isWeaklyRead ? this.outdatedAtMs : this.unsettledAtMs;
     // The clock may have been set back.
     return atMs > Date.now() ? -Infinity : atMs + settleMs;
   }
