@@ -122,11 +122,20 @@ export class ClientChecks {
       const expected = offered.map(({ scenario, violation }) => `${scenario}: ${violation}`);
       return checkDetected(violations, expected);
     });
-    await report.check('the new client does the same against the old gateway', async () => {
-      const { violations } = await this.#open(old, { client: currentClient, scenarios });
-      // The new client learns from a refusal that the gateway is older.
-      return violations.filter((violation) => !violation.startsWith('refused document'));
-    });
+    await report.check(
+      'the new client works against the old gateway, or says that it is not live',
+      async () => {
+        const possible = scenarios.map((one) =>
+          one === 'models' && this.#level < 12 ? 'modelsWithoutFollowing' : one,
+        );
+        const { violations } = await this.#open(old, {
+          client: currentClient,
+          scenarios: possible,
+        });
+        // The new client learns from a refusal that the gateway is older.
+        return violations.filter((violation) => !violation.startsWith('refused document'));
+      },
+    );
     if (this.#level >= featureLevels.models) await this.#checkOutbox(old, gateway);
   }
 

@@ -177,6 +177,22 @@ async function models(tab: Tab): Promise<void> {
   page.close();
 }
 
+/** A gateway below level 12 cannot follow the application's own queries. The client must report that, and lose no write. */
+async function modelsWithoutFollowing(tab: Tab): Promise<void> {
+  const { page, shown, create, vote } = await openTasks(tab);
+  const status = tab.render(() => tab.api.useLiveStatus());
+  await tab.expect('the status', () => status.now.state, 'interrupted');
+  tab.network = 'lossy';
+  const pending = Promise.all([vote(), create('b')]);
+  await tab.expect('a lost response', () => storedTasks(tab), 'a:1');
+  tab.network = 'online';
+  await pending;
+  assert.equal(await storedTasks(tab), 'a:1 b:0');
+  await tab.expect('own writes', shown, 'a:1 b:0');
+  await assert.rejects(create('forged', 'someone else'), tab.api.isDenied);
+  page.close();
+}
+
 /** Leaves writes in the outbox: two increments that the gateway has applied without saying so, and three unsent writes. */
 async function storeOutbox(tab: Tab): Promise<void> {
   const { user } = tab.options;
@@ -209,6 +225,14 @@ async function deliverOutbox(tab: Tab): Promise<void> {
   assert.deepEqual(await storedState(tab), ['a:2 b:0', 1, 'offline']);
 }
 
-export const scenarios = { keys, find, transactions, models, storeOutbox, deliverOutbox };
+export const scenarios = {
+  keys,
+  find,
+  transactions,
+  models,
+  modelsWithoutFollowing,
+  storeOutbox,
+  deliverOutbox,
+};
 
 export type Scenario = keyof typeof scenarios;
