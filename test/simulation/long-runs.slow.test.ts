@@ -23,5 +23,9 @@ test.each([
   expect((await run()).traceHash).toBe((await run()).traceHash);
 });
 
-test('a count follows an expiry although it is read at a gateway whose clock is behind', () =>
-  expectNoViolation('live-pages', 76));
+test.each([
+  ['a count', 76],
+  ['a list', 310],
+])('%s follows an expiry although it is read at a gateway whose clock is behind', (_, seed) =>
+  expectNoViolation('live-pages', seed),
+);

@@ -103,15 +103,14 @@ export class RecordState<Value> {
 
   accept(value: Value, revision: string, evidence: Evidence): void {
     if (evidence.kind === 'cache') return this.#seed(value, revision, evidence);
-    const isNewer = revision > this.revision;
     this.#noteReport(revision, evidence);
     const verdict = this.#judge(revision, evidence);
     const isRevealed = verdict === 'accept' && this.value === null && revision === this.revision;
     if (isRevealed) this.#accessChangedAtMs = Date.now();
     if (verdict === 'accept') this.#set(value, revision, evidence);
     if (verdict === 'doubt') this.doubt(evidence.receivedAt);
-    else if (evidence.kind === 'quorum')
-      this.#verified(evidence, isNewer ? -Infinity : this.#leftAtMs);
+    // Even a higher revision can precede an expiry, because consensus raises it without an event.
+    else if (evidence.kind === 'quorum') this.#verified(evidence, this.#leftAtMs);
     else if (evidence.kind === 'write' && verdict === 'accept') this.#verified(evidence, -Infinity);
   }
 
