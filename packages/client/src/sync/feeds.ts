@@ -71,7 +71,7 @@ export class Feeds<Value> {
         feed.start();
   }
 
-  /** Starts all subscriptions anew, because the user's access may have changed. */
+  /** Restarts all subscriptions, because the user's access may have changed. */
   restart(): void {
     this.#trim(0);
     for (const feed of this.#open.values()) {

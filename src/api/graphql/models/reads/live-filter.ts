@@ -30,7 +30,7 @@ export interface LiveScope {
   readonly level: LevelName | undefined;
 }
 
-/** Each condition on a relation needs a subscription of its own, and a read for each event. */
+/** Each condition on a relation needs a separate subscription, and a read for each event. */
 const maxRelations = 8;
 const seedPageSize = 1_000;
 
