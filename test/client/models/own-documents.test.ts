@@ -2,6 +2,7 @@ import { gql } from '@apollo/client';
 import { addTypenameToDocument, print } from '@apollo/client/utilities';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { fieldErrors } from '../../../packages/client/src/errors.ts';
+import { useEntry, useFind, useRange } from '../../../packages/client/src/react.ts';
 import { livenessOf } from '../../../packages/client/src/sync/live-status.ts';
 import { createTypedWorld, idsOf, mutations, outboxOf, sdl } from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
@@ -29,7 +30,13 @@ const refusal = (code, field) => ({
 async function start(texts?, schema = schemaWith()) {
   world = await createTypedWorld(['ann'], 1, schema);
   const listed = texts && [list, ...texts].map((text) => print(addTypenameToDocument(gql(text))));
-  const state = { isOlder: false, dropsExtensions: false, customMutations: [], refused: [] };
+  const state = {
+    isOlder: false,
+    dropsExtensions: false,
+    customMutations: [],
+    refused: [],
+    listed,
+  };
   const { execute } = world.gateway;
   world.gateway.execute = async (tenant, request, ...rest) => {
     const { query, operationName, extensions } = request;
@@ -179,6 +186,108 @@ test.each([
     expect(Object.keys(fieldErrors(error)).toSorted()).toEqual(['size', 'text']);
   },
 );
+
+test('a creation whose literal fails a check reports that check, although an update corrects it', async () => {
+  const empty = 'mutation { createNote(input: { parent: "p", text: "" }) { id } }';
+  const fix = 'mutation ($id: ID!) { updateNote(id: $id, input: { text: "x" }) { id } }';
+  await start([empty, fix]);
+  const client = world.connect();
+  const { promise, resolve: onRecordId } = Promise.withResolvers();
+  const create = () =>
+    client
+      .mutate({ mutation: gql(empty), context: { onRecordId } })
+      .catch((error) => Object.keys(fieldErrors(error)));
+  const outcomes = await offline(() => [
+    create(),
+    promise.then((id) => world.mutate(client, fix, { id })),
+  ]);
+  expect(outcomes).toEqual([['text'], 'NOT_FOUND']);
+  // Once the client knows the check, it queues nothing.
+  world.network.cut();
+  expect(await finish(create())).toEqual(['text']);
+});
+
+test('a draft ID can be the variable of expectedId', async () => {
+  const text =
+    'mutation ($draft: ID!) { createNote(input: { parent: "p" }, expectedId: $draft) { id } }';
+  await start([text], schemaWith({ id: '@generated' }));
+  const context = { draftIds: [draft] };
+  expect(await finish(world.mutate(await open(), text, { draft }, { context }))).toBe('OK');
+});
+
+describe.each([
+  ['', note],
+  ['partitionBy: "parent"', note],
+  ['', 'mutation ($input: CreateNoteInput!) { createNote(input: $input) { id } }'],
+])('a queued creation is applied once (%#)', (model, create) => {
+  const variablesOf = (fields) =>
+    create === note ? fields : { input: { parent: 'p', ...fields } };
+
+  test.each([
+    ['removes', 'unsent'],
+    ['removes', 'applied'],
+    ['removes', 'invalid'],
+    ['adds', 'unsent'],
+  ])('if a push %s @generated while it is %s', async (change, state) => {
+    const fix = 'mutation ($id: ID!) { updateNote(id: $id, input: { text: "y", size: 1 }) { id } }';
+    const schemas = ['@generated', ''].map((id) => schemaWith({ id, model }));
+    const [before, after] = change === 'adds' ? schemas.reverse() : schemas;
+    const { refused } = await start([create, fix], before);
+    const client = await open();
+    await finish(world.mutate(client, create, variablesOf({ text: 'first' })));
+    world.network.fate = () =>
+      state === 'applied' ? { isLost: true } : { code: 'QUORUM_UNAVAILABLE' };
+    let id;
+    const context = { onRecordId: (latest) => (id = latest) };
+    const size = state === 'invalid' ? 1.5 : 1;
+    const created = world.mutate(client, create, variablesOf({ text: 'x', size }), { context });
+    await pass(20_000);
+    const updated = world.mutate(client, fix, { id });
+    await finish(world.gateway.push('ann', after));
+    world.network.fate = () => ({});
+    await finish(client.query({ query: gql(list), fetchPolicy: 'network-only' }));
+    expect(await finish(Promise.all([created, updated]))).toEqual(['OK', 'OK']);
+    expect([(await notes()).slice(1), refused]).toEqual([[{ id, text: 'y' }], []]);
+  });
+});
+
+test.each([
+  ['useEntry', () => useEntry('merge', 'k')],
+  ['useRange', () => useRange('merge')],
+  ['useFind', () => useFind('merge', { index: 'byName' })],
+])('%s is interrupted until its documents are listed, and then live', async (_, hook) => {
+  const { listed, refused } = await start([]);
+  await world.create('merge');
+  await world.createIndex('merge', 'byName', ['/name']);
+  const { prototype } = world.network.WebSocket;
+  const { send } = prototype;
+  prototype.send = function (text) {
+    const { type, id, payload } = JSON.parse(text);
+    if (type !== 'subscribe' || listed.includes(payload.query)) return send.call(this, text);
+    refused.push(payload.query);
+    const data = JSON.stringify({
+      id,
+      type: 'error',
+      payload: refusal('FORBIDDEN', 'query').errors,
+    });
+    setTimeout(() => this.onmessage?.({ data }));
+  };
+  const client = world.connect();
+  const page = await world.open(client, hook);
+  expect(page.now.error.message).toBe('FORBIDDEN');
+  for (const kind of ['query', 'subscription']) {
+    expect(livenessOf(client).current().error.message).toBe('FORBIDDEN');
+    listed.push(...refused.filter((text) => text.startsWith(kind)));
+    await pass(30_000);
+  }
+  refused.length = 0;
+  world.network.cut();
+  await world.put('merge', 'k', { name: 'Missed' });
+  world.network.isDown = false;
+  await pass(30_000);
+  expect(JSON.stringify(page.now)).toContain('Missed');
+  expect([livenessOf(client).current().state, refused]).toEqual(['live', []]);
+});
 
 test('an unlisted mutation fails', async () => {
   await start([]);

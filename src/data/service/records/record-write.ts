@@ -29,6 +29,8 @@ export interface RecordWrite {
   readonly shape: RecordShape;
   /** True if the gateway generated the key, so that no other writer can be creating it. */
   readonly isKeyGenerated?: boolean;
+  /** Set if the generated key is a hash of the input, although a push has removed `@generated`. */
+  readonly isKeyHashed?: boolean;
   /** The time in a creation's idempotency key, if it has one, in Unix ms. */
   readonly keyTimeMs?: number | undefined;
   /** Appended to the write ID. See `cascadeSuffix`. */

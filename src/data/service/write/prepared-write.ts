@@ -268,7 +268,7 @@ function retryIdentity(
   if (args.idempotencyKey === undefined) return undefined;
   return retryable(target, args.idempotencyKey, [
     // A generated key already covers the input. The value also has defaults, which a push may change before a retry.
-    createsGenerated(args.record) ? null : value,
+    createsGenerated(args.record) || args.record?.isKeyHashed ? null : value,
     args.context,
     args.ttlSeconds,
     level,

@@ -1,9 +1,9 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { parse, print } from 'graphql';
 import { isDenied } from '../../access.ts';
-import { hasCode, wroteNothing } from '../../errors.ts';
+import { asError, hasCode, wroteNothing } from '../../errors.ts';
 import type { Api } from '../../endpoints.ts';
-import { extensionOf, lacksExtension } from '../../links/extension.ts';
+import { extensionOf, isUntrusted, lacksExtension } from '../../links/extension.ts';
 import { hasNetwork } from '../../network.ts';
 import { isTemporaryFailure } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
@@ -95,6 +95,8 @@ export class ModelWrites {
   readonly #custom = new WeakSet<PendingMutation>();
   /** The mutations whose latest attempt started while an earlier one was queued. */
   readonly #passing = new WeakSet<PendingMutation>();
+  /** The error that led to each amendment. It stands if no trusted document can send the amended creation. */
+  readonly #amendedAfter = new WeakMap<PendingMutation, Error>();
   /** The IDs that have changed after the application saw them. It may still hold the old ones. */
   readonly #renamings: Renaming[] = [];
   readonly #order: SendOrder;
@@ -331,6 +333,7 @@ export class ModelWrites {
       const amended = !used.has(at) && amendCreation(this.#models.catalog, mutation, update, error);
       if (!amended) continue;
       used.add(at);
+      this.#amendedAfter.set(mutation, asError(error));
       Object.assign(mutation, amended);
       this.#show();
       return true;
@@ -419,7 +422,8 @@ export class ModelWrites {
         const response = await sendEither(forms, (request) =>
           exchange(transport, otherApi ? request : models.extend(request), context),
         );
-        if (!response.data) throw errorsOf(response);
+        const cause = isUntrusted(response) ? this.#amendedAfter.get(mutation) : undefined;
+        if (!response.data) throw cause ?? errorsOf(response);
         return () => {
           if (otherApi) return response;
           if (extensionOf(response)) models.accept(stored, response, { kind: 'write', startedAt });

@@ -43,7 +43,7 @@ export function ownRequest(
     const own = owners.get(key);
     if (!own) return undefined;
     const sharesInput = inputs.filter((name) => name && name === inputVariableOf(own)).length > 1;
-    const added = express(exactArguments(node, stored.variables), own, { variables, sharesInput });
+    const added = express(wantedArguments(node, stored.variables), own, { variables, sharesInput });
     if (!added) return undefined;
     writes[key] = { ...added, ...('id' in added && { idSeed: idSeedOf(id, key) }) };
   }
@@ -51,6 +51,15 @@ export function ownRequest(
   const used = new Bindings(variables);
   used.applyTo(query);
   return { query, variables: used.variables, extension: { writes } };
+}
+
+/** After a push has removed `@generated`, the extension still takes such an ID as `expectedId`, so a retry is unchanged. */
+function wantedArguments(node: Owner, variables: Values): Values {
+  const args = exactArguments(node, variables);
+  const { id, ...input } = membersOf(args['input']);
+  const wasGenerated =
+    isBound(node, 'input') && !('id' in args) && /-[\da-f]{32}$/.test(String(id));
+  return wasGenerated ? { ...args, input, expectedId: id } : args;
 }
 
 /** Sets the variables that give `node` the wanted arguments, and returns what is left for the extension. */
@@ -64,6 +73,8 @@ function express(
   // `input: { id: $id }` may require its variable, even if the ID is `@generated`.
   const shownId = inputNode?.kind === Kind.OBJECT ? (id ?? wanted['expectedId']) : id;
   if (inputNode) assign(inputNode, { ...input, ...(!sharesInput && { id: shownId }) }, variables);
+  for (const { name, value } of node.arguments ?? [])
+    if (name.value === 'expectedId') assign(value, wanted['expectedId'], variables);
   const given = exactArguments(node, variables);
   const { id: givenId, ...givenInput } = membersOf(given['input']);
   const missing = addable.filter((name) => wanted[name] && !given[name]);

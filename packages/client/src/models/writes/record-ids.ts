@@ -1,6 +1,6 @@
 /** Keeps the IDs of queued creations acceptable to a gateway. */
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { parse, print, type FieldNode } from 'graphql';
+import { parse, print } from 'graphql';
 import { parseExact } from '../../exact-json.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import { argumentsOf } from '../documents/selections.ts';
@@ -121,12 +121,12 @@ export interface Correction extends Renaming {
 export function correctionOf(error: unknown, update: Update): Correction | undefined {
   const { field, value, generatedId: to, user, key, prefix } = extensionsOf(error);
   if (field === 'id' && typeof prefix === 'string') {
-    const edit = ownCreation(update, key, (node) => isBound(node, 'input'));
+    const edit = ownCreation(update, key);
     return edit && { model: edit.model, from: edit.id, to: withPrefix(edit.id, prefix) };
   }
   if (field !== 'expectedId' || typeof to !== 'string' || typeof user !== 'string')
     return undefined;
-  const edit = ownCreation(update, value, (node) => isBound(node, 'expectedId'));
+  const edit = ownCreation(update, value);
   return edit && { model: edit.model, from: edit.id, to, user };
 }
 
@@ -146,7 +146,7 @@ export function reachableEdits(
 export function refusesChosenId(error: unknown, update: Update): boolean {
   const { code, field, key } = extensionsOf(error);
   if (code !== 'FORBIDDEN' || field !== 'id') return false;
-  return ownCreation(update, key, (node) => isBound(node, 'input')) !== undefined;
+  return ownCreation(update, key) !== undefined;
 }
 
 function extensionsOf(error: unknown): Values {
@@ -154,14 +154,10 @@ function extensionsOf(error: unknown): Values {
 }
 
 /** Finds the creation of a record, unless its ID is the application's own. */
-function ownCreation(
-  { text, variables, edits }: Update,
-  id: unknown,
-  isOwn: (node: FieldNode) => boolean,
-): RecordEdit | undefined {
+function ownCreation({ text, variables, edits }: Update, id: unknown): RecordEdit | undefined {
   const index = edits.findIndex((edit) => edit.kind === 'create' && edit.id === id);
   const field = writtenFields({ query: parse(text), variables })[index];
-  return field && isOwn(field.node) ? edits[index] : undefined;
+  return field && isBound(field.node, 'input') ? edits[index] : undefined;
 }
 
 /**

@@ -43,14 +43,16 @@ export function planWrite(
     const expectedId = orUndefined(args.expectedId);
     if (expectedId !== undefined && id !== undefined)
       throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
+    const isKeyHashed = !shape.isGenerated && expectedId !== undefined;
     // A client hashes the names that it sends, also if it queued the creation before a rename.
-    const hashed = shape.isGenerated ? canonicalInput({ ...given, id: undefined }) : '';
+    const hashed =
+      shape.isGenerated || isKeyHashed ? canonicalInput({ ...given, id: undefined }) : '';
     const key =
       id === undefined
         ? generateId({ input: hashed, value, expectedId })
         : checkKey(id, 'input.id');
     const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
-    const record = { action, shape, isKeyGenerated: id === undefined, keyTimeMs };
+    const record = { action, shape, isKeyGenerated: id === undefined, isKeyHashed, keyTimeMs };
     return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
   }
   const key = checkKey(args.id ?? '', 'id');

@@ -84,7 +84,7 @@ function prefixOf({ principal }: IdContext, { shape, value }: Creation): string 
 
 function computeId(
   { clock, random, principal }: IdContext,
-  { shape, input, idempotencyKey, alias }: Creation,
+  { shape, input, idempotencyKey, alias, expectedId }: Creation,
   prefix: string,
 ): string {
   if (idempotencyKey === undefined) {
@@ -93,7 +93,8 @@ function computeId(
   }
   const time = timeDigitsOf(idempotencyKey);
   const creation = [userIdOf(principal), shape.name, idempotencyKey, alias];
-  if (shape.isGenerated) {
+  // A creation that was queued before a push removed `@generated` keeps its ID.
+  if (shape.isGenerated || expectedId) {
     // A client that knows no prefixes replaces its ID with this one as text, again and again, so this must not contain
     // it.
     const digest = hash('sha256', JSON.stringify([...creation, input]) + prefix);
