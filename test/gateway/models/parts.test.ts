@@ -1,5 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { GraphQLError, GraphQLFloat, print } from 'graphql';
+import { extendSchema, GraphQLError, GraphQLFloat, parse, print } from 'graphql';
 import { startModels } from './support.ts';
 
 const sdl = 'type Task @model { id: ID!  size: Float }';
@@ -9,13 +9,13 @@ const times = (length, make) => Array.from({ length }, (_, at) => make(at));
 afterEach(() => void jest.restoreAllMocks());
 
 /** Starts a gateway whose plugin notes each operation instead of running it. */
-async function start() {
+async function start(hooks = {}) {
   const seen = [];
   const note = ({ args }) => {
     seen.push(args);
     throw new GraphQLError('Seen.');
   };
-  const plugins = [{ onExecute: note, onSubscribe: note }];
+  const plugins = [{ onExecute: note, onSubscribe: note, ...hooks }];
   const { schemas, connect } = await startModels({}, { extensions: { plugins } });
   schemas.push('a', sdl);
   const socket = await connect('a');
@@ -35,6 +35,17 @@ test("a feed has the client's fields, operation name and own extensions", async 
   const { document, operationName, contextValue } = seen[1];
   expect(print(document)).toMatch(/^subscription.*added/s);
   expect([operationName, contextValue.params.extensions.app]).toEqual(['Page', 'shop']);
+});
+
+test("a query with a plugin's directive is followed", async () => {
+  const { ask } = await start({
+    onSchemaChange({ schema, replaceSchema }) {
+      if (!schema.getDirective('traced'))
+        replaceSchema(extendSchema(schema, parse('directive @traced on QUERY')));
+    },
+  });
+  for (const quorate of [undefined, { read: [rows] }, { follow: { parts: [rows] } }])
+    expect(await ask('query Page @traced { tasks { nodes { id } } }', quorate)).toContain('Seen.');
 });
 
 test('the fields that no part uses take no work', async () => {

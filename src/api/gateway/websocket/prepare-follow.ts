@@ -7,11 +7,13 @@ import { followParts, planParts } from '../../graphql/parts/follow.ts';
 import type { DerivedRequest, FollowDeps } from '../../graphql/parts/follow.ts';
 import type { Follow } from '../../graphql/parts/part.ts';
 import { createRequestContext, type Services } from '../../graphql/request-context.ts';
+import type { TenantSchemas } from '../yoga/tenant-schemas.ts';
 import type { Message, Prepared } from './prepared.ts';
 
 interface Deps {
   readonly engine: Engine;
   readonly services: Services;
+  readonly tenantSchemas: TenantSchemas;
   /** Prepares an ordinary operation of the same socket. */
   readonly prepareOne: (message: Message) => Prepared | Promise<Prepared>;
 }
@@ -26,7 +28,8 @@ export async function prepareFollow(
   const { engine, services } = deps;
   const document = engine.parse(source);
   const { principal, preferences } = options;
-  const models = await engine.selectSchema(document, principal, { api, preferences });
+  const base = deps.tenantSchemas.base();
+  const models = await engine.selectSchema(document, principal, { api, base, preferences });
   const errors = engine.validate(document, principal, { models });
   if (errors.length > 0) return { errors };
   if (!models) throw badInput('Only a query of models can be followed.', 'extensions.quorate');

@@ -68,7 +68,7 @@ export function createTenantSchemas(engine: Engine) {
     },
   };
 
-  return { select, plugin };
+  return { select, plugin, base: () => base };
 }
 
 const textOf = memoize((document: DocumentNode) => print(document));
