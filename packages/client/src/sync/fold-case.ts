@@ -1,9 +1,12 @@
+/** Leaves out the dotless i, and the letters that got a case after Unicode 16, which is a gateway's version. */
+const foldable = /[^ı\ua7ce\ua7d2\ua7d4\u{16ea0}-\u{16eb8}]+/gu;
+
 /** Returns one spelling for all strings that differ only in case or Unicode composition. */
 export function foldCase(text: string): string {
-  // Unicode's case folding keeps the dotless i, has no final sigma, and turns Cherokee into uppercase.
+  // Unicode's case folding has no final sigma, and turns Cherokee into uppercase.
   return text
     .normalize('NFD')
-    .replace(/[^ı]+/g, (run) => run.toLowerCase().toUpperCase().toLowerCase())
+    .replace(foldable, (run) => run.toLowerCase().toUpperCase().toLowerCase())
     .replaceAll('ς', 'σ')
     .replace(/\p{Script=Cherokee}+/gu, (run) => run.toUpperCase())
     .normalize('NFC');
