@@ -3,7 +3,7 @@ import { useQuery } from '@apollo/client/react';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { watchLiveStatus } from '../../packages/client/src/connect.ts';
 import { useLiveStatus, useRange } from '../../packages/client/src/react.ts';
-import { createTypedWorld } from './typed-world.ts';
+import { createTypedWorld, mutations } from './typed-world.ts';
 import { pass } from './world.ts';
 
 let world, client, states, status;
@@ -87,4 +87,44 @@ test('a hook for keys is interrupted while its subscription is stalled', async (
     await pass();
     expect(status.now.state).toBe(state);
   }
+});
+
+describe.each([
+  '{ tasks { nodes { due } } }',
+  '{ tasks { aggregate { max { due } } } }',
+  '{ task(id: "a") { due } }',
+])('if the start of its feed lacks %s', (text) => {
+  beforeEach(() => {
+    world.network.startCode = 'OVERLOADED';
+    world.network.fate = () => ({ responseMs: 300 });
+  });
+
+  test('the status is live only once the query has caught up', async () => {
+    world.query(client, text);
+    await pass(5_000);
+    world.network.cut();
+    await world.run('ann', mutations.update, { id: 'a', input: { due: 777 } });
+    await pass();
+    const shown = [];
+    const read = () => JSON.stringify(client.readQuery({ query: gql(text) }));
+    watchLiveStatus(client, ({ state }) => state === 'live' && shown.push(read()));
+    world.network.isDown = false;
+    await pass(30_000);
+    expect(shown).toEqual([expect.stringContaining('777')]);
+  });
+
+  test('a read that fails after the client has stopped leaves no timer', async () => {
+    const page = world.query(client, text);
+    await pass(200);
+    world.network.fate = () => ({ responseMs: 1_000, code: 'INTERNAL' });
+    await pass(500);
+    expect(world.requestsNamed('reread')).toHaveLength(1);
+    page.close();
+    client.stop();
+    await pass(100);
+    const [delays, setTimer] = [[], setTimeout];
+    globalThis.setTimeout = (callback, ms) => delays.push(ms) && setTimer(callback, ms);
+    await pass(30_000).finally(() => (globalThis.setTimeout = setTimer));
+    expect(delays).toEqual([]);
+  });
 });

@@ -86,7 +86,7 @@ export class Engine<Value> {
     this.#feeds.close();
     this.#deps.onStatus(live);
     this.#watch(new Set());
-    this.rereads.wake();
+    this.rereads.clear();
     clearTimeout(this.#alarm?.timer);
     this.#alarm = undefined;
     this.data.clear();
@@ -129,7 +129,7 @@ export class Engine<Value> {
     const error =
       [...feeds, ...liveLists].find((one) => one.error)?.error ??
       feeds.find(({ stall }) => stall)?.stall;
-    const isConnecting = feeds.some(({ phase }) => phase !== 'live');
+    const isConnecting = feeds.some(({ hasCaughtUp }) => !hasCaughtUp);
     this.#deps.onStatus(statusOf(error, isConnecting));
   }
 

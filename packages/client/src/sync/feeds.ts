@@ -3,7 +3,7 @@ import { backoffMs, withJitter } from '../backoff.ts';
 import { asError, hasCode } from '../errors.ts';
 import { feedRetryAfterMs } from '../links/resume-policy.ts';
 import { scheduleRetry } from '../network.ts';
-import type { ListState } from './list-state.ts';
+import { ListState } from './list-state.ts';
 import type { Demand, FeedEvent, Follower, Source, Target } from './source.ts';
 import type { SyncData } from './sync-data.ts';
 
@@ -139,6 +139,8 @@ export class Feed<Value> {
   readonly createdAtMs = Date.now();
   followers: readonly Follower<Value>[];
   phase: 'starting' | 'live' | 'disconnected' | 'refused' = 'starting';
+  /** When the feed last went live. */
+  #liveAt = 0;
   /** When the feed last went live, reported a gap or was refused. Its followers need a read that starts later. */
   readAfter = 0;
   /** When the feed last reported a change or a gap, and that moment in Unix milliseconds. */
@@ -159,6 +161,13 @@ export class Feed<Value> {
     this.signature = signature;
     this.target = target;
     this.start();
+  }
+
+  /** Whether the feed is live, and its followers have the changes from before its start. */
+  get hasCaughtUp(): boolean {
+    const readAt = (one: Follower<Value>) =>
+      one instanceof ListState ? one.readAt : one.verifiedAt;
+    return this.phase === 'live' && this.followers.every((one) => readAt(one) >= this.#liveAt);
   }
 
   close(): void {
@@ -225,6 +234,7 @@ export class Feed<Value> {
     if (event.type === 'gap' || (isFirst && this.#failures > 0)) data.noteGap(collection);
     if (isFirst) data.noteFeedStart(collection);
     if (event.type === 'gap' || isFirst) this.#requireRead();
+    if (isFirst) this.#liveAt = this.readAfter;
     this.phase = 'live';
     this.error = undefined;
     this.#failures = 0;

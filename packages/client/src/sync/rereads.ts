@@ -165,6 +165,12 @@ export class Rereads<Value> {
     await Promise.all(batches.map(([collection, batch]) => this.#readRecords(collection, batch)));
   }
 
+  /** Cancels all retries, including those of the reads in flight. */
+  clear(): void {
+    this.#running.clear();
+    this.wake();
+  }
+
   /** Ends the backoff of one list, or of everything. */
   wake(list?: ListState<Value>): void {
     if (!list) this.#probe.resumeAll();

@@ -228,15 +228,17 @@ export class QueryFeeds {
     const response = result as Response;
     const { parts: named, isStart, schemaVersion = 0 } = membersOf(extensionOf(result)) as Reply;
     const parts = usedOf(named?.flatMap((at) => all[at] ?? []) ?? all);
-    const data = membersOf(response.data);
     if (!named || !response.data) {
       if (isDocumentRefused(response)) this.#models.source.refresh().catch(() => undefined);
       this.#fail(parts, response.data ? unsupportedError() : errorsOf(response));
+    } else if (isStart && schemaVersion < this.#models.catalog.version) {
+      // Its events would lack the newer fields. The tenant may also have been created again.
+      this.#models.source.refresh().catch(() => undefined);
+      this.#fail(parts, new Error('The gateway has not loaded the latest schema yet.'));
     } else if (isStart) {
       this.#models.noteVersion(schemaVersion);
       for (const { observer } of listenersOf(parts)) observer.next({ type: 'bookmark' });
-      for (const [at, part] of all.entries())
-        if (`p${at}` in data && !part.listener.observer.closed) start.accept(part, data[`p${at}`]);
+      acceptStart(all, start, membersOf(response.data));
     } else if (parts[0]) this.#onEvent(parts[0], listenersOf(parts), response);
   }
 
@@ -279,6 +281,11 @@ const usedOf = (parts: readonly ListenedPart[]) =>
 
 const listenersOf = (parts: readonly ListenedPart[]) =>
   new Set(usedOf(parts).map(({ listener }) => listener));
+
+function acceptStart(parts: readonly ListenedPart[], start: FeedStart, data: Values): void {
+  for (const [at, part] of parts.entries())
+    if (`p${at}` in data && !part.listener.observer.closed) start.accept(part, data[`p${at}`]);
+}
 
 function restart(parts: readonly ListenedPart[]): void {
   for (const { observer } of listenersOf(parts)) observer.next({ type: 'restart' });

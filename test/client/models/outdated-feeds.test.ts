@@ -1,0 +1,66 @@
+import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { livenessOf } from '../../../packages/client/src/sync/live-status.ts';
+import { createTypedWorld, mutations, sdl } from '../typed-world.ts';
+import { finish, pass } from '../world.ts';
+
+let world, client;
+beforeEach(async () => {
+  world = await createTypedWorld();
+  client = world.connect();
+});
+afterEach(() => world.close());
+
+const state = () => livenessOf(client).current().state;
+const addField = () =>
+  finish(world.gateway.push('ann', sdl.replace('title:', 'added: Int title:')));
+
+async function open(text) {
+  const page = world.query(client, text);
+  await pass(5_000);
+  return page;
+}
+
+/** Edits the text of each message that the open socket receives. */
+function editMessages(edit) {
+  const [socket] = world.network.sockets;
+  const { onmessage } = socket;
+  socket.onmessage = ({ data }) => onmessage({ data: edit(data) });
+}
+
+test('a feed of an older schema is retried, because its events would lack fields', async () => {
+  await addField();
+  await open('{ projects { nodes { id } } }');
+  let version = 1;
+  editMessages((text) => text.replace('"schemaVersion":2', `"schemaVersion":${version}`));
+  await open('{ tasks { nodes { id } } }');
+  expect(state()).toBe('interrupted');
+  version = 2;
+  await pass(30_000);
+  expect(state()).toBe('live');
+});
+
+test('an unused feed from before a push takes no field from a later query', async () => {
+  await open('{ projects { nodes { id } } }');
+  const [socket] = world.network.sockets;
+  (await open('{ tasks { nodes { id } } }')).close();
+  const unused = [...socket.feeds.keys()].at(-1);
+  await addField();
+  const page = await open('{ task(id: "a") { due added } }');
+  editMessages((text) => (text.includes(unused) ? text.replace('"added":1,', '') : text));
+  const { length } = world.network.requests;
+  await world.run('ann', mutations.update, { id: 'a', input: { due: 1, added: 1 } });
+  await pass();
+  expect(page.now.data.task).toMatchObject({ due: 1, added: 1 });
+  expect(world.network.requests).toHaveLength(length);
+});
+
+test('an unused feed gives up its quota to a new page', async () => {
+  const { follow, followers } = world.gateway;
+  const errors = [{ message: 'Too many.', extensions: { code: 'LIMIT_EXCEEDED' } }];
+  world.gateway.follow = (...args) =>
+    followers.size < 2 ? follow(...args) : [{ errors }].values();
+  await open('{ projects { nodes { id } } }');
+  (await open('{ tasks { nodes { id } } }')).close();
+  const page = await open('{ task(id: "a") { due } }');
+  expect([state(), page.now.error, world.network.follows.length]).toEqual(['live', undefined, 4]);
+});
