@@ -14,6 +14,8 @@ interface Deps {
   readonly engine: Engine;
   readonly services: Services;
   readonly tenantSchemas: TenantSchemas;
+  /** If set, a plugin may have replaced the gateway's schema. */
+  readonly extensions?: unknown;
   /** Prepares an ordinary operation of the same socket. */
   readonly prepareOne: (message: Message) => Prepared | Promise<Prepared>;
 }
@@ -28,7 +30,7 @@ export async function prepareFollow(
   const { engine, services } = deps;
   const document = engine.parse(source);
   const { principal, preferences } = options;
-  const base = deps.tenantSchemas.base();
+  const base = deps.extensions ? deps.tenantSchemas.base() : engine.schema;
   const models = await engine.selectSchema(document, principal, { api, base, preferences });
   const errors = engine.validate(document, principal, { models });
   if (errors.length > 0) return { errors };
