@@ -303,7 +303,8 @@ function firstSizeOf(plan: Plan, { offset, limit }: PageSize): number | undefine
   if (ordering === orderings.none && !scansWords(plan)) return undefined;
   const needed = Math.max(1, offset + limit);
   const isCovered = ordering === orderings.complete && scans.every(({ isExact }) => isExact);
-  const size = isCovered ? needed : Math.max(2 * needed, minFilteredSize);
+  // A live page is also read with one or two more records. Rounding makes those the same read.
+  const size = isCovered ? needed : Math.max(2 * (needed - (needed % 5)), minFilteredSize);
   return Math.min(size, Math.max(10, Math.ceil((2 * size) / scans.length)), maxPageSize);
 }
 
