@@ -2,6 +2,7 @@
 import { stringifyResult } from '../../../base/json/raw.ts';
 import { apiShapeOf } from '../../../data/models/aliases.ts';
 import { nameBeside } from '../../../data/models/names.ts';
+import type { RequestContext } from '../request-context.ts';
 import { indexedOf, type Located, type Target } from './locate.ts';
 import type { Values } from './part.ts';
 import { isRecord } from './requests.ts';
@@ -30,15 +31,17 @@ const maxEqualities = 4;
 export const hasRecords = ({ parts }: PartFeed): boolean =>
   parts.some(({ part }) => part.kind !== 'summary');
 
-/** Returns the matches that a feed must track, if its parts are pages from one end of one list. */
-export function windowOf({ target, parts }: PartFeed) {
-  const windows = parts.map(({ part, orderBy }) => ({
-    orderBy: orderBy ?? undefined,
-    size: part.window ?? 0,
-    isBackward: part.page?.last !== undefined,
-  }));
-  const isSingle = target === parts[0] && new Set(windows.map(stringifyResult)).size === 1;
-  return isSingle && windows[0]?.size ? windows[0] : undefined;
+/** Returns the matches that a feed must track, if its pages are from one end of one list. Any order suits a count. */
+export function windowOf({ target, parts }: PartFeed): RequestContext['liveWindow'] {
+  const sizes = parts.map(({ part }) => part.window ?? 0);
+  const orders = parts
+    .filter(({ part }) => part.kind !== 'summary')
+    .map(({ part, orderBy }) => ({
+      orderBy: orderBy ?? undefined,
+      isBackward: part.page?.last !== undefined,
+    }));
+  const isSingle = target === parts[0] && new Set(orders.map(stringifyResult)).size <= 1;
+  return isSingle && !sizes.includes(0) ? { ...orders[0], size: Math.max(...sizes) } : undefined;
 }
 
 /** The parts must have one model and one level. */

@@ -207,7 +207,8 @@ export class Tracker {
   async #readMatches(filter: LiveFilter, level: SeedLevel): Promise<void> {
     const { keys, add, limit } = this.#startSeed(true);
     let lastKey = '';
-    for await (const { entries, isLast } of filter.readMatches(limit ?? maxSeedRows, level)) {
+    const rows = filter.readMatches(Math.min(limit, maxSeedRows), level);
+    for await (const { entries, isLast } of rows) {
       if (entries.some(add) || isLast) return;
       lastKey = entries.at(-1)?.key ?? lastKey;
     }
@@ -250,7 +251,7 @@ export class Tracker {
   #startSeed(isInOrder: boolean) {
     const { window, linkOf } = this.#selection.filter ?? {};
     const keys = (this.#keys = new HeldKeys());
-    const limit = window && isInOrder ? window.size + 1 + this.#slack : undefined;
+    const limit = window && isInOrder ? window.size + 1 + this.#slack : Infinity;
     this.#window = undefined;
     this.#canSeed = false;
     const add = (entry: Entry): boolean => {

@@ -53,7 +53,7 @@ export const queries: readonly Query[] = [
   query('TasksOfTwoBoards', ['Task'], `tasks(where: { boardId: { in: [$board, "vault"] } }, first: 30) { ${rows} }`),
   query('TaskWindow', ['Task'], `tasks(where: { ${onBoard} }, orderBy: { rank: ASC }, ${forward}`),
   query('UnindexedWindow', ['Task'], `tasks(where: { ${isOpen} }, orderBy: { rank: DESC }, ${forward}`),
-  query('NextTask', ['Task'], `tasks(where: { ${onBoard}, ${isOpen} }, orderBy: { rank: ASC }, first: 1) { ${rows} }`),
+  query('NextTask', ['Task'], `tasks(where: { ${onBoard}, ${isOpen} }, orderBy: { rank: ASC }, first: 1) { totalCount(upTo: 2) ${rows} }`),
   query('LastTasks', ['Task'], `tasks(where: { rank: { lt: 8 } }, orderBy: { rank: ASC }, last: 2) { ${rows} }`),
   query('SecondPage', ['Task'], `tasks(orderBy: { rank: ASC }, offset: 2, first: 2) { ${rows} }`),
   query('TaskSums', ['Task'], `tasks(where: { ${onBoard} }) { totalCount aggregate { sum { rank } } }`),
@@ -71,7 +71,7 @@ export const queries: readonly Query[] = [
   query('NoteWindow', ['Note'], `notes(orderBy: { rank: ASC }, ${forward}`),
   query('OpenNoteCount', ['Note'], `notes(where: { ${isOpen} }) { totalCount }`),
   query('Offers', ['Offer'], `offers(first: 30) { ${rows} }`),
-  query('BestOffer', ['Offer'], `offers(orderBy: { rank: DESC }, first: 1) { ${rows} }`),
+  query('BestOffer', ['Offer'], `offers(orderBy: { rank: DESC }, first: 1) { ${rows} } open: offers(where: { ${isOpen} }, consistency: $level) { totalCount(upTo: 2) }`),
   query('OffersOfBoard', ['Offer'], `offersByBoard(boardId: $board, first: 2) { totalCount ${rows} }`),
   query('BoardsWithOffers', ['Offer'], `boards(where: { offers: { some: { ${isOpen} } } }, first: 5) { ${rows} }`),
 ];

@@ -9,6 +9,8 @@ import { ListState } from '../../sync/list-state.ts';
 import { type FeedEvent, type Follower, type Target, stalledEvent } from '../../sync/source.ts';
 import { byReliability } from '../cache/watches.ts';
 import type { Response } from '../data/response-reader.ts';
+import { upToOf } from '../data/summary-fields.ts';
+import type { Selected } from '../documents/selections.ts';
 import { errorsOf, isDocumentRefused } from '../exchange.ts';
 import { generatedName, membersOf, modelType, type Model, type Values } from '../schema/catalog.ts';
 import { specOf, type ModelList } from '../schema/list-spec.ts';
@@ -72,10 +74,13 @@ export class QueryFeeds {
     const owners = lists.length > 0 ? lists : [model.name];
     const named = owners.flatMap((owner) => this.#models.levelsOf(owner));
     const orders = new Set(
-      lists.map(specOf).map(({ selection, isBackward }) => `${isBackward}${selection.orderedKey}`),
+      lists
+        .filter(showsRecords)
+        .map(specOf)
+        .map(({ selection, isBackward }) => `${isBackward}${selection.orderedKey}`),
     );
     const size = Math.max(...lists.map((list) => this.#reachOf(list)));
-    const hasWindow = orders.size === 1 && size < Infinity;
+    const hasWindow = orders.size <= 1 && Number.isFinite(size);
     return {
       level: rereadLevel(model, named),
       hasRecords: followers.some(showsRecords),
@@ -200,7 +205,8 @@ export class QueryFeeds {
   /** Returns how many matches the list's reads can cover. A paged list leaves room to grow, so that it rarely restarts. */
   #reachOf(list: ModelList): number {
     const { isSummary, origin, offset = 0 } = list.spec;
-    if (isSummary || origin !== undefined) return Infinity;
+    if (isSummary) return reachOfSummary(this.#models.demand.summaryFields.get(list));
+    if (origin !== undefined) return Infinity;
     if (list.isWindow) return offset + list.size + 1;
     return offset + 4 ** Math.ceil(Math.log2(this.#rowsOf(list) + 1) / 2);
   }
@@ -275,6 +281,10 @@ interface Reply {
 }
 
 const showsRecords = (one: Follower<Values>) => !(one instanceof ListState && one.spec.isSummary);
+
+/** A count that stops at its `upTo` cannot change while that many matches remain, whichever they are. */
+const reachOfSummary = (fields: readonly Selected[] | undefined) =>
+  fields ? Math.max(...fields.map(({ args }) => upToOf(args) ?? Infinity)) : Infinity;
 
 const usedOf = (parts: readonly ListenedPart[]) =>
   parts.filter(({ listener }) => !listener.observer.closed);
