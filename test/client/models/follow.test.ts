@@ -1,5 +1,5 @@
 import { gql } from '@apollo/client';
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { FeedStart } from '../../../packages/client/src/models/live/feed-start.ts';
 import { createTypedWorld, idsOf, mutations, sdl } from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
@@ -116,6 +116,54 @@ test('a paged list widens its window, and notices that no more rows follow', asy
   expect(
     world.network.follows.map(({ extensions }) => extensions.quorate.follow.parts[0].window),
   ).toEqual([3, 16]);
+});
+
+test.each([
+  ['totalCount(upTo: 3)', { size: 3 }],
+  ['totalCount(upTo: 3) nodes { id }', { size: 3, isBackward: true }],
+  ['totalCount(upTo: 1) nodes { id }', { size: 2, isBackward: true }],
+  ['totalCount nodes { id }', undefined],
+  ['totalCount(upTo: 3) aggregate { sum { due } }', undefined],
+])('the feed of %s has the window %j', async (fields, window) => {
+  const { follow } = world.gateway;
+  let subscribe;
+  world.gateway.follow = (tenant, request, deps) =>
+    follow(tenant, request, { subscribe: (subscribe = jest.fn(deps.subscribe)) });
+  await open(`{ tasks(last: 1) { ${fields} } }`);
+  expect(subscribe.mock.calls.map(([{ liveWindow }]) => liveWindow)).toEqual([window]);
+});
+
+describe.each([
+  ['a write', (_, input) => world.mutate(client, mutations.create, { input })],
+  ['a read', (page) => page.now.refetch()],
+])('a new row from %s', (source, learn) => {
+  async function openWithNewRow(hasEvents) {
+    const page = await open('{ tasks { totalCount nodes { id } } }');
+    const input = { id: 'g', projectId: 'p', due: 1 };
+    if (!hasEvents) world.gateway.followers.clear();
+    if (source === 'a read') await run(mutations.create, { input });
+    await finish(learn(page, input));
+    await pass(4_000);
+    expect(idsOf(page.now.data.tasks)).toBe('abcdefg');
+    return page;
+  }
+
+  test('leaves if the user lost access before the feed saw it', async () => {
+    const page = await openWithNewRow(false);
+    await run(mutations.remove, { id: 'g' });
+    await pass(8_000);
+    expect([idsOf(page.now.data.tasks), page.now.data.tasks.totalCount]).toEqual(['abcdef', 6]);
+  });
+
+  test.each([
+    [0, true],
+    [1, false],
+  ])('is read %i more times if its event arrives: %s', async (reads, hasEvents) => {
+    await openWithNewRow(hasEvents);
+    const [before] = traffic();
+    await pass(60_000);
+    expect(traffic()[0] - before).toBe(reads);
+  });
 });
 
 test("only the text that Apollo sends is sent, at the query's level", async () => {

@@ -141,6 +141,7 @@ export class Engine<Value> {
     // A gap may mean that access has returned.
     if (phase === 'live' && liveAt !== list.liveAt) this.rereads.wake(list);
     list.liveAt = liveAt;
+    list.followedAtMs = feed.startedAtMs;
     list.neededAt = Math.max(list.neededAt, readAfter);
     if (list.feedError === error) return;
     list.feedError = error;

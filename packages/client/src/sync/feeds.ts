@@ -137,6 +137,7 @@ export class Feed<Value> {
   readonly target: Target<Value>;
   readonly signature: string;
   readonly createdAtMs = Date.now();
+  startedAtMs = Date.now();
   followers: readonly Follower<Value>[];
   phase: 'starting' | 'live' | 'disconnected' | 'refused' = 'starting';
   /** When the feed last went live. */
@@ -177,6 +178,7 @@ export class Feed<Value> {
   start(): void {
     this.#stop();
     this.phase = 'starting';
+    this.startedAtMs = Date.now();
     const attempt = { isOver: false, unsubscribe: (): void => undefined };
     this.#stop = () => {
       attempt.isOver = true;

@@ -51,6 +51,8 @@ export class ListState<Value> {
   next: { readonly edge: Edge; readonly id: string; readonly readAt: number } | undefined;
   /** The time since which the list's feed has missed nothing, or Infinity while there is no feed. */
   liveAt = Infinity;
+  /** When the subscription of its feed was sent, in Unix milliseconds. */
+  followedAtMs = Infinity;
   /** The number of rows that the application has asked for. */
   size: number;
   /** Whether the application has loaded a second page. From then on, a row that enters pushes no other row out. */

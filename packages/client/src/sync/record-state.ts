@@ -46,6 +46,8 @@ export class RecordState<Value> {
   doubtedAt = 0;
   /** The earliest time for that read, in Unix milliseconds. */
   verifyAfterMs = 0;
+  /** When a feed should have delivered the state that a response has brought, in Unix milliseconds. */
+  eventDueAtMs = Infinity;
   /** Whether `revision` is that of the deletion, rather than of the last value. */
   #isAbsenceDated = false;
   /** Whether `revision` may belong to a keyspace that has since been replaced. */
@@ -78,6 +80,13 @@ export class RecordState<Value> {
   get settledAtMs(): number {
     // The clock may have been set back.
     return this.#reportedAtMs > Date.now() ? -Infinity : this.#reportedAtMs + settleMs;
+  }
+
+  /** Returns whether a feed that started at this Unix time has yet to deliver the known state. */
+  awaitsEvent(sinceMs: number): boolean {
+    if (this.#deliveredRevision >= this.revision) return false;
+    // The first 13 digits of a revision are the time of its write.
+    return Math.max(this.#writtenAtMs, Number(this.revision.slice(0, 13))) > sinceMs;
   }
 
   /** Notes that the last event came from this feed. */
@@ -233,6 +242,7 @@ export class RecordState<Value> {
   }
 
   #set(value: Value, revision: string, evidence: Evidence): void {
+    if (revision !== this.revision) this.eventDueAtMs = Date.now() + maxLagMs;
     this.#confirm(revision !== this.revision || !this.value, evidence);
     this.value = value;
     this.tombstone = undefined;

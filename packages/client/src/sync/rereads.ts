@@ -69,7 +69,7 @@ export class Rereads<Value> {
       ignore(this.#runOnList(list, () => this.#fill(list)));
     else if (list.liveAt < Infinity && this.#lacksNext(list))
       ignore(this.#runOnList(list, () => this.#readNext(list)));
-    if (list.liveAt < Infinity) this.#doubtLateRows(list);
+    if (list.liveAt < Infinity) this.#doubtUnreportedRows(list, nowMs);
   }
 
   #lacksNext(list: ListState<Value>): boolean {
@@ -115,12 +115,21 @@ export class Rereads<Value> {
     return dueAtMs;
   }
 
-  /** A late response may bring a record that left before the feed went live, and no event would remove it. */
-  #doubtLateRows(list: ListState<Value>): void {
-    const { data } = this.#deps;
+  /**
+   * No event would remove a record that left before the feed went live, which a late response may bring. Nor would one
+   * remove a new record that was already hidden when the feed saw it.
+   */
+  #doubtUnreportedRows(list: ListState<Value>, nowMs: number): void {
+    const { data, schedule } = this.#deps;
     for (const { id } of data.confirmedRows(list)) {
       const record = data.record(list.collection, id);
       if (record.confirmedAt < list.liveAt) data.doubt(record, list.liveAt);
+      if (record.eventDueAtMs === Infinity || !record.awaitsEvent(list.followedAtMs)) continue;
+      if (record.eventDueAtMs > nowMs) schedule(record.eventDueAtMs);
+      else {
+        record.eventDueAtMs = Infinity;
+        data.doubt(record);
+      }
     }
   }
 
