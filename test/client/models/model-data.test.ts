@@ -90,6 +90,18 @@ test('after a gap, a read at QUORUM may lower the revision', () => {
   expect([report('read', '1'), report('quorum', '1')]).toEqual(['5', '1']);
 });
 
+test.each(['noteGap', 'noteFeedStart'])(
+  'a read of a lower revision is repeated if it overlaps %s of another feed',
+  (note) => {
+    report('read', '5');
+    data[note]('Task');
+    const startedAt = data.tick();
+    data[note]('Task');
+    expect([report('quorum', '1', { startedAt }), data.doubted().length]).toEqual(['5', 1]);
+    expect([report('quorum', '1'), data.doubted()]).toEqual(['1', []]);
+  },
+);
+
 test('eviction keeps the rows of watched lists, pending edits and recent records', () => {
   for (const id of 'abc') report('read', '1', { id });
   const list = data.list(listSpecOf(model, undefined, { first: 1 }));

@@ -197,7 +197,9 @@ export class RecordState<Value> {
   #judgeOlder(evidence: Evidence): Verdict {
     if (this.#isRevisionSuspect)
       return this.#isLater(evidence) ? 'accept' : this.#acceptIfProven(evidence);
-    return this.#mayBeReplaced(evidence) ? this.#acceptIfProven(evidence) : 'ignore';
+    if (this.#mayBeReplaced(evidence)) return this.#acceptIfProven(evidence);
+    // Only the last gap is known. One that came during the request may have followed another.
+    return this.#mayBeReplaced({ ...evidence, startedAt: Infinity }) ? 'doubt' : 'ignore';
   }
 
   /** Returns whether the keyspace may have been replaced between the last confirmation and this evidence. */
