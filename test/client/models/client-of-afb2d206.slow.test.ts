@@ -52,6 +52,55 @@ async function openOld(path) {
   return { board, tab, view, device: tab.device };
 }
 
+/** The client polls if its subscriptions are refused. Without responses, only events can change the page. */
+async function holdResponses(device) {
+  await until(() => expect(device.named('QuoratePage')).not.toEqual([]));
+  const responses = Promise.withResolvers();
+  device.intercept = () => responses.promise;
+  return responses.resolve;
+}
+
+/** Leaves the old client an outbox whose first write is already applied. Returns the board once that is sent. */
+async function sendFromOld(path, damage?) {
+  const board = await world.board('a');
+  const tab = await world.open('ada', { path });
+  const { device } = tab;
+  const held = device.hold('Update');
+  void Promise.allSettled([
+    tab.update(board.id('a'), vote),
+    tab.create({ boardId: board.boardId, title: 'b', rank: 20 }),
+  ]);
+  await held.arrived;
+  tab.close();
+  damage?.([...device.rows.values()][0]);
+  const old = await world.open('ada', { path, release }, device);
+  old.watch(page, { boardId: board.boardId });
+  await until(() => expect(device.rows.size).toBe(0));
+  return stored(board);
+}
+
+describe('controls', () => {
+  test('a wrong event makes the page differ from the stored board', async () => {
+    const { board, view, device } = await openOld('/graphql');
+    const resume = await holdResponses(device);
+    for (const socket of device.sockets) {
+      const { onmessage } = socket;
+      socket.onmessage = ({ data }) => onmessage({ data: data.replaceAll('votes":1', 'votes":7') });
+    }
+    await board.update('a', vote);
+    await shows(view, 'a7 b0 c0 |  | 3');
+    expect(await stored(board)).toBe('a1 b0 c0 |  | 3');
+    resume();
+  });
+
+  test('an outbox that changes its idempotency key votes twice', async () => {
+    const changeKey = (row) => {
+      row.text = row.text.replace(/-[\da-f]{12}\b/g, '-000000000000');
+    };
+    expect(await sendFromOld('/graphql', changeKey)).toBe('a2 b0 |  | 2');
+  });
+});
+
 describe.each(['/graphql', '/app/graphql'])('the client of afb2d206 at %s', (path) => {
   test('keeps a list, a nested list and a count live, and sends an offline edit', async () => {
     const { board, tab, view, device } = await openOld(path);
@@ -60,14 +109,11 @@ describe.each(['/graphql', '/app/graphql'])('the client of afb2d206 at %s', (pat
     await board.remove('b');
     await shows(view, 'c0 d0 | a0 | 3');
 
-    // The client polls if its subscriptions are refused. Without responses, only events can change the page.
-    await until(() => expect(device.named('QuoratePage')).not.toEqual([]));
-    const responses = Promise.withResolvers();
-    device.intercept = () => responses.promise;
+    const resume = await holdResponses(device);
     await board.update('a', vote);
     await board.update('d', vote);
     await shows(view, 'c0 d1 | a1 | 3');
-    responses.resolve();
+    resume();
 
     device.disconnect();
     const edit = tab.update(board.id('c'), { status: 'DONE' });
@@ -80,20 +126,7 @@ describe.each(['/graphql', '/app/graphql'])('the client of afb2d206 at %s', (pat
   });
 
   test('sends the outbox of this client once', async () => {
-    const board = await world.board('a');
-    const tab = await world.open('ada', { path });
-    const { device } = tab;
-    const held = device.hold('Update');
-    void Promise.allSettled([
-      tab.update(board.id('a'), vote),
-      tab.create({ boardId: board.boardId, title: 'b', rank: 20 }),
-    ]);
-    await held.arrived;
-    tab.close();
-    const old = await world.open('ada', { path, release }, device);
-    old.watch(page, { boardId: board.boardId });
-    await until(() => expect(device.rows.size).toBe(0));
-    expect(await stored(board)).toBe('a1 b0 |  | 2');
+    expect(await sendFromOld(path)).toBe('a1 b0 |  | 2');
   });
 
   test('leaves a cache that this client shows, and an outbox that it sends once', async () => {
