@@ -43,6 +43,7 @@ export function assembleSchemas(
   return {
     startFinishing: () => assembled.jobs.start(finisher),
     getFresh: (tenant) => schemas.getFresh(tenant),
+    cachedVersion: (tenant) => schemas.cachedVersion(tenant),
     find: (tenant, deadlineMs) => schemas.find(tenant, deadlineMs),
     reload: (tenant) => schemas.reloadUnlessCutOff(tenant),
     history: (tenant, current) => schemas.history.list(tenant, current),

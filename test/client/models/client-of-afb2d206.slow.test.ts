@@ -95,7 +95,7 @@ describe('controls', () => {
 
   test('an outbox that changes its idempotency key votes twice', async () => {
     const changeKey = (row) => {
-      row.text = row.text.replace(/-[\da-f]{12}\b/g, '-000000000000');
+      row.text = row.text.replace('"quorate0":"', '$&other-');
     };
     expect(await sendFromOld('/graphql', changeKey)).toBe('a2 b0 |  | 2');
   });

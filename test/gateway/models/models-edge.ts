@@ -38,6 +38,7 @@ export function fakeSchemas() {
     /** Reads wait for this promise. */
     gate: undefined,
     getFresh: (tenant) => cached.get(tenant),
+    cachedVersion: (tenant) => cached.get(tenant)?.version,
     find: (tenant) => read('find', tenant),
     reload: (tenant) => read('reload', tenant),
     expire: (tenant) => cached.delete(tenant),

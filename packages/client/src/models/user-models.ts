@@ -288,6 +288,12 @@ export class UserModels implements PolicySource {
 
   #onCatalog(catalog: ModelCatalog): void {
     this.#deps.onCatalog(catalog, this.user);
+    if (this.isActive) {
+      // Apollo refetches a query whose lists a push has changed or removed.
+      for (const watch of this.#deps.watches.all) watch.isEstablished = false;
+      this.#writer.invalidate();
+    }
+    for (const list of this.data.lists.values()) this.data.listChanged(list);
     for (const record of this.data.records()) this.data.recordChanged(record);
     this.#engine.schedule();
   }

@@ -234,7 +234,10 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
     for (;;) {
       const result = await this.#nextOf(events);
       if (!result.data) return this.#refuse(parts, result);
-      await this.#send(result, { parts });
+      // A page that sends no requests learns of a push here. Resolving the event has refreshed the cache.
+      const { schemas, principal } = this.#context;
+      const schemaVersion = schemas.cachedVersion(principal.tenant);
+      await this.#send(result, { parts, schemaVersion });
     }
   }
 

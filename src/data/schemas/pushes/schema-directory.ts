@@ -26,6 +26,8 @@ import { UnfinishedPushes } from './unfinished-pushes.ts';
 export interface SchemaLookup {
   /** Synchronous fast path of `find`. Returns undefined on a cache miss. */
   getFresh(tenant: string): PushedSchema | null | undefined;
+  /** Returns the version of the cached schema, however old that is. */
+  cachedVersion(tenant: string): number | undefined;
   /**
    * Returns a schema that is at most about two seconds old, or the cached one while the replicas are unreachable. A
    * version keeps its object identity while it is cached. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT.
@@ -81,6 +83,10 @@ export class SchemaDirectory implements SchemaLookup {
   getFresh(tenant: string): PushedSchema | null | undefined {
     const head = this.#heads.getFresh(tenant);
     return head && this.#cached(tenant, head);
+  }
+
+  cachedVersion(tenant: string): number | undefined {
+    return this.#cache.peek(tenant)?.version;
   }
 
   async find(tenant: string, deadlineMs?: number): Promise<PushedSchema | null> {

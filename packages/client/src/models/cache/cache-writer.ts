@@ -53,6 +53,13 @@ export class CacheWriter {
     });
   }
 
+  /** Drops Apollo's memoized reads, because the catalog decides which entry a field leads to. */
+  invalidate(): void {
+    const keys = this.#data.records().map(({ collection, id }) => recordKey(collection, id));
+    for (const id of ['ROOT_QUERY', ...keys])
+      this.#cache.modify({ id, fields: (_, { INVALIDATE }) => INVALIDATE, broadcast: false });
+  }
+
   connectionOf(list: ModelList): Values {
     const { collection: name, spec, edge, extras } = list;
     const { model } = specOf(list).selection;

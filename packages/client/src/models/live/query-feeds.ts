@@ -234,6 +234,7 @@ export class QueryFeeds {
     const response = result as Response;
     const { parts: named, isStart, schemaVersion = 0 } = membersOf(extensionOf(result)) as Reply;
     const parts = usedOf(named?.flatMap((at) => all[at] ?? []) ?? all);
+    this.#models.noteVersion(schemaVersion);
     if (!named || !response.data) {
       if (isDocumentRefused(response)) this.#models.source.refresh().catch(() => undefined);
       this.#fail(parts, response.data ? unsupportedError() : errorsOf(response));
@@ -242,7 +243,6 @@ export class QueryFeeds {
       this.#models.source.refresh().catch(() => undefined);
       this.#fail(parts, new Error('The gateway has not loaded the latest schema yet.'));
     } else if (isStart) {
-      this.#models.noteVersion(schemaVersion);
       for (const { observer } of listenersOf(parts)) observer.next({ type: 'bookmark' });
       acceptStart(all, start, membersOf(response.data));
     } else if (parts[0]) this.#onEvent(parts[0], listenersOf(parts), response);

@@ -160,12 +160,12 @@ export function selectionOf(
   };
   const orderBy = queryArgument(index, args, 'orderBy');
   const field = listFieldOf(model, index);
-  const key = `${field}${canonicalStringify([names, filter])}`;
+  const key = field + keyOf(model, [names, filter]);
   const { matches, related } = compileFilter(model, where);
   const order = compileOrder(model, orderBy);
   return {
     key,
-    orderedKey: orderBy === undefined ? key : key + canonicalStringify(orderBy),
+    orderedKey: orderBy === undefined ? key : key + keyOf(model, orderBy),
     collection: model.name,
     isIndex: index !== undefined || where !== undefined,
     readsRelations: related.length > 0,
@@ -187,6 +187,18 @@ export function selectionOf(
     orderBy,
     models: [model.name, ...related],
   };
+}
+
+/** Includes how the named fields compare. If a push changes that, the same arguments select another list. */
+function keyOf({ shape }: Model, args: unknown): string {
+  const text = canonicalStringify(args);
+  const comparisons = [shape.fields, ...Object.values(shape.objects)]
+    .flat()
+    .filter(({ name }) => text.includes(`"${name}"`))
+    .map(({ name, type, isCaseInsensitive, ignoresAccents }) =>
+      [name, namedTypeOf(type).name, isCaseInsensitive, ignoresAccents].join(),
+    );
+  return text + comparisons.sort().join();
 }
 
 const rangeScalars = ['String', 'Int', 'Float', 'DateTime', 'Date', 'Decimal', 'BigInt'];
