@@ -28,7 +28,7 @@ const pages = [
   ['a rule on the time', byTime, ''],
 ] as const;
 /** A scan that checks each record reads a random number of them. */
-const rounds = 4;
+const rounds = 16;
 
 async function pushRule(farm: Farm, rule: string): Promise<void> {
   const sdl = `
