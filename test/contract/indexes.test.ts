@@ -855,6 +855,38 @@ describe('indexes in Postgres only', () => {
     expect(after - before).toBe(Buffer.byteLength('1:x ké' + '1:é ké'));
   });
 
+  test.each([1, 3, 20])(
+    'a batch in which one of %i writes removes a term does not search its log rows for each',
+    async (step) => {
+      await build();
+      const keys = Array.from({ length: 256 }, (_, n) => String(n));
+      await Promise.all(keys.map((key) => put(key, termsAt(1, `1:${key}`))));
+      await session.query(
+        'begin; set local enable_seqscan = off; set local enable_indexscan = on; set local plan_cache_mode = force_generic_plan',
+      );
+      const fetched = async () => {
+        const { rows } = await session.query(
+          `select seq_tup_read + idx_tup_fetch as n from pg_stat_xact_user_tables where relname = 'changes'`,
+        );
+        return Number(rows[0].n);
+      };
+      const inSession = async (text) => (await session.query(text, [keyspace.storageName])).rows;
+      const before = await fetched();
+      await inSession(`with written as (
+        update cells set digest = ~digest, terms = case when key::int % ${step} <> 0 then terms end where keyspace = $1 returning *)
+      insert into changes (tenant, keyspace, key, siblings, context) select tenant, keyspace, key, siblings, context from written`);
+      const searched = (await fetched()) - before;
+      const logged = await inSession(
+        'select key, removed_terms from changes where keyspace = $1 and removed_terms is not null order by key::int',
+      );
+      await session.query('rollback');
+      expect(logged).toEqual(
+        keys.filter((key) => key % step === 0).map((key) => ({ key, removed_terms: `1:${key}` })),
+      );
+      expect(searched).toBeLessThan(20 * keys.length);
+    },
+  );
+
   test('a write changes only the entries that differ, and its update is HOT', async () => {
     await session.query('truncate cells, index_entries');
     await build();

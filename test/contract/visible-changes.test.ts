@@ -235,6 +235,7 @@ const clauses = {
   // The entries follow `cells.terms`, within the statement that changes it.
   '0024_secondary_indexes.sql': ['trigger', 'trigger'],
   '0031_log_removed_terms.sql': ['trigger', 'trigger'],
+  '0032_find_log_rows_in_order.sql': ['trigger', 'trigger'],
 };
 
 describe.each([
