@@ -235,14 +235,14 @@ describe.each(['ONE', 'QUORUM'])('at %s', (consistency) => {
       const open = await subscribe(here, mine);
       const cursors = open.map(({ cursor }) => cursor);
       await Promise.all(open.map(({ events }) => events.return()));
+      // A write within the clocks' skew of the cursor may be older than the client's state, which can need a gap.
+      await world.sleep(2_000);
       const { point } = rangesIn(managerOf(there).current, keyspaceOf(world))[0];
       await moveAway(world, owners(mine));
       await finish(world);
       await put(`${mine}1`);
       await edit(world, (ranges) => moveTo(ranges, '', point));
       await finish(world);
-      // While moved keys are being cleared, the live query's read could miss a state that its client has.
-      await here.assembled.cluster.refresh();
       const resumed = await subscribe(here, mine, cursors);
       await world.sleep(3_000);
       const expected = consistency === 'ONE' ? `${mine}1` : gap;

@@ -218,8 +218,6 @@ test('a query at ONE reports a key that its client may have read from a stale re
     expect(log).toEqual([]);
     world.stopFaults();
     await world.sleep(10_000);
-    await here.store.get(caller, { keyspace: 'k', key: 'a' }, { level: 'ALL' });
-    await world.sleep(settleMs);
     expect(log).toEqual(['-a']);
   }));
 
@@ -387,11 +385,11 @@ test.each([
       const { take } = await watch(here, { snapshot });
       await world.sleep(settleMs);
       take();
-      for (const key of keys) {
-        await put(here, key, bob);
+      // Each evicted key is read, and more than `maxKeys` waiting reads would cause a gap.
+      for (const burst of snapshot ? [keys.slice(0, 3), keys.slice(3)] : [keys]) {
+        await Promise.all(burst.map((key) => put(here, key, bob)));
         await world.sleep(settleMs);
       }
-      await world.sleep(settleMs);
       expect([...new Set(take())].sort()).toEqual(keys.map((key) => `-${key}`));
     },
     { settings },
@@ -407,10 +405,14 @@ test('a slow client gets a gap instead of the queued events, and then the change
       await world.sleep(settleMs);
       while ((await events.next()).value.__typename !== 'FeedGap');
       await remove(here, 'key7');
-      let event;
-      do event = (await events.next()).value;
-      while (event.__typename !== 'EntryLeft');
-      expect(event).toMatchObject({ __typename: 'EntryLeft', key: 'key7' });
+      const lines = [];
+      for await (const { __typename, entry, key = entry?.key } of events) {
+        if (__typename !== 'FeedBookmark') lines.push(`${__typename} ${key}`);
+        if (__typename === 'EntryLeft') break;
+      }
+      // The writes since the overflow were queued behind the gap.
+      expect(lines.slice(-2)).toEqual(['EntryChanged key7', 'EntryLeft key7']);
+      expect(lines).not.toContain('FeedGap undefined');
     },
     { settings: { queueEvents: 4 } },
   ));
