@@ -7,7 +7,7 @@ import { memoize } from '../../base/runtime/memoize.ts';
 import { committedView } from '../transactions/committed-view.ts';
 import type { IndexCatalog } from './definition.ts';
 import { parseValue } from './encoding.ts';
-import { mergedTermsOf, termsOf, type TermsOf } from './terms.ts';
+import { expiringTerm, mergedTermsOf, termsOf, valuePrefix, type TermsOf } from './terms.ts';
 
 /**
  * Returns the distinct terms under which a replica lists a cell, sorted. They depend only on the catalog and the cell,
@@ -34,7 +34,17 @@ export function termsOfCell(
     for (const index of catalog.indexes)
       for (const term of termsFor(index, parsed)) terms.add(term);
   }
+  if (cell.siblings.length > 1) addExpiringTerms(terms, catalog, cell);
   return Object.assign(cached, { fingerprint, compute, terms: [...terms].sort() }).terms;
+}
+
+/** A replica logs only the last expiry of a cell, so a live query must be able to find the cells that have earlier ones. */
+function addExpiringTerms(terms: Set<string>, { indexes }: IndexCatalog, { siblings }: Cell): void {
+  const expiries = siblings.filter(({ value }) => value !== null).map((one) => one.expiresAtMs);
+  if (expiries.every((atMs) => atMs === expiries[0])) return;
+  for (const index of indexes.filter(({ listsExpiring }) => listsExpiring))
+    for (const term of terms)
+      if (term.startsWith(valuePrefix(index))) terms.add(expiringTerm(index, term));
 }
 
 /**

@@ -34,12 +34,14 @@ export interface IndexDefinition extends FieldOptions {
   readonly unique?: boolean | undefined;
   /** One for each field, if the index lists values as its model reads them. Only `withDecodings` sets it. */
   readonly decodings?: readonly Decoding[] | undefined;
+  /** Set if a key whose siblings expire at different times also has `expiringTerm`s. Only `withDecodings` sets it. */
+  readonly listsExpiring?: true | undefined;
 }
 
 /** Both round a number to a double, and list a misplaced object or list too. `time` also respells a time in UTC. */
 export type Decoding = 'scalar' | 'time';
 
-export type IndexInput = Omit<IndexDefinition, 'id' | 'decodings'>;
+export type IndexInput = Omit<IndexDefinition, 'id' | 'decodings' | 'listsExpiring'>;
 
 /** Returns only the members that define an index, without those that are false or empty. */
 export function toIndexInput(index: IndexInput): IndexInput {

@@ -13,6 +13,7 @@ import {
 import {
   collate,
   cutTerm,
+  expiringTerm,
   isOverflowTerm,
   positionOf,
   skippedTerm,
@@ -36,6 +37,8 @@ export interface Conditions {
    * records, and a client could not place the entries.
    */
   readonly allowsWords?: true | undefined;
+  /** Leaves out keys that have no `expiringTerm`. No request can set it, and the read must not use the cache. */
+  readonly isExpiring?: boolean | undefined;
 }
 
 /** The terms that a query selects. The half-open bounds apply to both terms and positions, under `compareKeys`. */
@@ -49,6 +52,8 @@ export interface Selection {
   readonly wordStart?: string;
   /** True if it selects all words with that start, of which one text can have thousands. */
   readonly isWordPrefix?: boolean;
+  /** Set if the bounds are those of `expiringTerm`s. `exact` then has the original ones. */
+  readonly isExpiring?: true;
 }
 
 type Bounds = Pick<Selection, 'from' | 'to'>;
@@ -56,6 +61,10 @@ type Bounds = Pick<Selection, 'from' | 'to'>;
 /** Encodes the conditions by their fields' collations. Throws BAD_USER_INPUT if the conditions do not fit the index. */
 export function select(index: IndexDefinition, conditions: Conditions): Selection {
   const selection = selectRange(index, conditions);
+  if (conditions.isExpiring) {
+    const [from, to] = [expiringTerm(index, selection.from), expiringTerm(index, selection.to)];
+    return { index, from, to, exact: selection.exact ?? selection, isExpiring: true };
+  }
   if (!index.wordFields) return selection;
   const { equal: [word = '""'] = [], prefix } = conditions;
   return {
@@ -123,7 +132,9 @@ export function positionIn(
   for (const value of values)
     for (const term of candidateTerms(selection, parseValue(value), exact))
       if (contains(exact, term) && compareKeys(term, lowest ?? term) <= 0) lowest = term;
-  return lowest === undefined ? undefined : positionOf(cutTerm(index, lowest), key);
+  if (lowest === undefined) return undefined;
+  const term = cutTerm(index, lowest);
+  return positionOf(selection.isExpiring ? expiringTerm(index, term) : term, key);
 }
 
 /** Returns whether any of the selections has one of the values (JSON texts). */

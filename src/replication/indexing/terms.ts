@@ -34,6 +34,11 @@ export function skippedTerm({ id }: IndexDefinition, reason: SkipReason | '' = '
   return `${id}!${reason}`;
 }
 
+/** Returns the copy of a term or a bound for `listsExpiring`. The copies keep their order, and follow every `skippedTerm`. */
+export function expiringTerm({ id }: IndexDefinition, term: string): string {
+  return `${id}!~${term}`;
+}
+
 /**
  * The reasons of *overflow entries* start with one of these. Such an entry stands for values that can match a query, so
  * every query reads its key. Earlier releases wrote them for all data beyond the limits of `strictTermsOf`.

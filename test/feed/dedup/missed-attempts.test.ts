@@ -13,6 +13,7 @@ import {
 import { compose } from '../../../src/replication/coordinator/write/compose.ts';
 import { mergedVersions } from '../../../src/replication/merging/merged-cell.ts';
 import { edit } from '../../merging/world.ts';
+import { isolate, watch, withIndex } from '../live/support.ts';
 import { caller, follow, simulated } from '../simulated.ts';
 
 test.each(['SIBLINGS', 'MERGE'])(
@@ -44,6 +45,68 @@ test.each(['SIBLINGS', 'MERGE'])(
       await world.sleep(1_000);
       expect(lines.at(-1)).toBe('x=');
     }),
+);
+
+test.each([
+  ['SIBLINGS', 3, 0],
+  ['SIBLINGS', 5, 0],
+  ['SIBLINGS', 5, 1],
+  ['MERGE', 3, 1],
+  ['MERGE', 5, 0],
+])(
+  'with %s and %i replicas, a subscriber that missed a deleted retry is stalled until minter %i returns',
+  (conflicts, replicas, returning) =>
+    withIndex(
+      async ({ world, here, there }) => {
+        const at = { keyspace: 'k', key: 'x' };
+        const plain = await watch(here, { index: null, equal: null });
+        const query = await watch(here, {});
+        const status = () => [
+          { hasValue: plain.entries.get('x').entry.live.length > 0, isStalled: plain.isStalled },
+          { hasValue: query.log.at(-1) === '+x', isStalled: query.isStalled },
+        ];
+        const ids = world.servers.map(({ id }) => id);
+        const minters = [];
+        // Each attempt stays on its minter. The subscribers' gateway cannot read the second one.
+        for (const server of world.servers)
+          server.onLogged((refs) => {
+            if (minters.length === 2 || !refs.some(({ key }) => key === at.key)) return;
+            isolate(world, there, ...ids.filter((id) => id !== server.id));
+            if (minters.push(server) === 2) isolate(world, here, server.id);
+          });
+        const reconnect = async () => {
+          for (const id of ids) world.network.reconnect(there.name, id);
+          await world.sleep(8_000);
+        };
+        const put = { ...at, value: '{"owner":"ada"}', idempotencyKey: 'put' };
+        const attempt = () => there.store.put(caller, put, {}).catch(({ code }) => code);
+        await world.sleep(2_500);
+        const first = attempt();
+        while (query.log.length === 0) await world.sleep(10);
+        minters[0].crash();
+        expect(await first).toBe('WRITE_UNCERTAIN');
+        await reconnect();
+        expect(await attempt()).toBe('WRITE_UNCERTAIN');
+        await world.sleep(8_000);
+        await there.store.delete(caller, at, { level: 'ONE' });
+        await reconnect();
+        await there.store.get(caller, at, { replicas: replicas - 1 });
+        await world.sleep(8_000);
+        expect(status()).toEqual(Array(2).fill({ hasValue: true, isStalled: true }));
+        if (returning === 0) minters[0].recover();
+        else world.network.heal();
+        await world.sleep(8_000);
+        if (returning === 0) await there.store.get(caller, at, { level: 'ALL' });
+        await world.sleep(8_000);
+        expect(status()).toEqual(Array(2).fill({ hasValue: false, isStalled: false }));
+      },
+      {
+        replicas,
+        withoutHints: true,
+        retireEveryMs: 0,
+        keyspace: { conflicts, replicationFactor: replicas },
+      },
+    ),
 );
 
 let nowUs = 1_000;

@@ -11,21 +11,87 @@ function interceptFind({ store }, before) {
   store.find = async (...args) => (await before(args[1], args[2]), find(...args));
 }
 
+/** Gives the key a value that stays, and a sibling that expires. */
+async function putSiblings(gateway, key, ttlSeconds, value = ada) {
+  await put(gateway, key, bob);
+  await put(gateway, key, value, { overwrite: false, ttlSeconds });
+}
+
+describe('the scan for expiring siblings', () => {
+  const long = 'x'.repeat(2_000);
+  const overflowing = Array.from({ length: 1_001 }, (_, n) => n);
+  const index = { name: 'byOwner', fields: ['/owner', '/due/*'] };
+
+  /** Returns the number of entries that the query reads, and its events. */
+  async function observe({ world, here }, args) {
+    await world.sleep(1_000);
+    const find = jest.spyOn(here.store, 'find');
+    const { log, close } = await watch(here, args);
+    await world.sleep(11_000);
+    await close();
+    const pages = await Promise.all(find.mock.results.map(({ value }) => value));
+    find.mockRestore();
+    return [pages.flatMap(({ edges }) => edges).length, log];
+  }
+
+  test.each([
+    ['a value', {}, ada],
+    ['a key prefix', { equal: ['"ada"', 'null'], keyPrefix: 'k', consistency: 'QUORUM' }, ada],
+    ['a range of a list', { fromValue: '2' }, { ...ada, due: [1, 2, 3] }],
+    ['a cut term', { equal: [`"${long}"`] }, { owner: long }],
+    ['an overflow entry', {}, ada, { ...ada, due: overflowing }],
+  ])('reads no other match of %s', (...[, args, value, expiring = value]) =>
+    withIndex(
+      async (cluster) => {
+        const { here } = cluster;
+        for (let n = 0; n < 5; n++) await put(here, `k${n}`, value, { ttlSeconds: 100 });
+        await putSiblings(here, 'kept', undefined, value);
+        await putSiblings(here, 'key of another list', 3, { owner: 'cy' });
+        await putSiblings(here, 'key', 3, expiring);
+        const { differences } = await here.store.verifyIndex(caller, ofAda);
+        const { nodes } = await here.store.skippedKeys(caller, ofAda);
+        expect([differences, nodes.length]).toEqual([[], Number(expiring !== value)]);
+        expect(await observe(cluster, args)).toEqual([1, ['-key']]);
+      },
+      { index, settings: { maxScannedKeys: 2, maxStaleMs: 10_000 } },
+    ),
+  );
+
+  test("reads all matches of an older release's index, until that is converted", () =>
+    withIndex(async (cluster) => {
+      const { world, here } = cluster;
+      const { directory } = here.assembled;
+      const stores = world.gateways.flatMap(({ assembled }) =>
+        assembled.cluster.members.map(({ identityStore }) => identityStore),
+      );
+      // A replica without this method counts as having locked out older gateways.
+      for (const store of stores) store.excludeLegacyGateways = async () => undefined;
+      await directory.changeCatalog(await directory.reload('t', 'k'), ({ version, indexes }) => ({
+        version: version + 1,
+        indexes: [{ ...indexes[0], listsExpiring: undefined }],
+      }));
+      await world.sleep(70_000);
+      await put(here, 'a', ada);
+      await putSiblings(here, 'early', 3);
+      await putSiblings(here, 'late', 40);
+      expect(await observe(cluster, {})).toEqual([3, ['-early']]);
+      for (const store of stores) delete store.excludeLegacyGateways;
+      await world.sleep(20_000);
+      expect(await observe(cluster, {})).toEqual([1, ['-late']]);
+    }));
+});
+
 describe('past the limit on scanned keys', () => {
   const settings = { maxScannedKeys: 2, maxStaleMs: 10_000 };
-  const putKeys = async (gateway, level = 'ALL') => {
+  const putKeys = async (gateway, level) => {
     for (const key of ['a', 'b', 'c']) await put(gateway, key, ada, { level });
-  };
-  const putSiblings = async (gateway) => {
-    await put(gateway, 'z', bob);
-    await put(gateway, 'z', ada, { overwrite: false, ttlSeconds: 3 });
   };
 
   test('a gap covers the expiry of a sibling', () =>
     withIndex(
       async ({ world, here }) => {
-        await putKeys(here);
-        await putSiblings(here);
+        for (const key of ['a', 'b', 'c']) await putSiblings(here, key, 100);
+        await putSiblings(here, 'z', 3);
         await world.sleep(1_000);
         const { log } = await watch(here, {});
         await world.sleep(11_000);
@@ -37,8 +103,8 @@ describe('past the limit on scanned keys', () => {
   test('a resumed client gets that gap, even if all keys fit by then', () =>
     withIndex(
       async ({ world, here, there }) => {
-        for (const key of ['a', 'b']) await put(here, key, ada);
-        await putSiblings(here);
+        for (const key of ['a', 'b']) await putSiblings(here, key, 100);
+        await putSiblings(here, 'z', 3);
         await world.sleep(1_000);
         const { cursor: after, close } = await watch(here, {});
         await close();
@@ -67,8 +133,8 @@ describe('past the limit on scanned keys', () => {
 
 test('a key that expires during the scan leaves after the opening bookmark', () =>
   withIndex(async ({ world, here }) => {
-    await put(here, 'a', ada, { ttlSeconds: 2 });
-    await put(here, 'b', ada);
+    await putSiblings(here, 'a', 2);
+    await putSiblings(here, 'b', 100);
     const find = here.store.find.bind(here.store);
     here.store.find = async (caller, args, options) => {
       if (args.after) await world.sleep(3_000);

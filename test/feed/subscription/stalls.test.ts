@@ -26,3 +26,20 @@ test.each([{}, { index: null, equal: null }])(
       { settings: { bookmarkMs: 300_000 } },
     ),
 );
+
+test.each([
+  [{ conflicts: 'MERGE' }, 'ONE', true],
+  [{ conflicts: 'MERGE' }, 'QUORUM', false],
+  [{ conflicts: 'LAST_WRITE_WINS' }, 'ONE', false],
+  [{ replication: 'LEADER' }, 'ONE', false],
+])('without two of five replicas, %j at %s is stalled: %s', (settings, consistency, isStalled) =>
+  withIndex(
+    async ({ world, here }) => {
+      const open = await watch(here, { consistency });
+      for (const server of world.servers.slice(3)) server.crash();
+      await world.sleep(8_000);
+      expect(open.isStalled).toBe(isStalled);
+    },
+    { replicas: 5, keyspace: { ...settings, replicationFactor: 5 } },
+  ),
+);

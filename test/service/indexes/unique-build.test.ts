@@ -115,6 +115,7 @@ test('the build covers every partition, and waits for a sloppy write to be hande
   await cluster.create(byNth);
   await cluster.clock.advance(3_000);
   expect((await cluster.record()).indexes[0]).toEqual({
+    listsExpiring: true,
     ...byNth,
     id: expect.anything(),
     isReady: false,

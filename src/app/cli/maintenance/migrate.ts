@@ -50,7 +50,7 @@ async function finalizeUpgrade(
       'decodings',
     );
     ctx.print(
-      'Gateways of earlier releases are locked out. The others convert the indexes of models in the background.\n',
+      'Gateways of earlier releases are locked out. The others convert the indexes in the background.\n',
     );
   } finally {
     await assembled.close();

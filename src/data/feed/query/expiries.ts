@@ -5,7 +5,7 @@ import type { Limiter } from '../../../base/runtime/limiter.ts';
 
 export interface ExpiryScan {
   readonly limiter: Limiter;
-  /** Reads the query's matches, in pages of this size. */
+  /** Reads at least those of the query's matches that have a sibling that expires early, in pages of this size. */
   readonly read: (first: number) => AsyncIterable<RangeResult>;
 }
 

@@ -27,6 +27,7 @@ export function isConvertedSince(
   const [before, current] = [findIndex(known, name), findIndex(latest, name)];
   if (!before || !current || (latest.indexVersion ?? 0) < (known.indexVersion ?? 0)) return false;
   if (before.isConverting && !current.isConverting) return true;
+  if (before.listsExpiring !== current.listsExpiring) return true;
   return before.decodings?.join() !== current.decodings?.join();
 }
 

@@ -3,6 +3,7 @@ import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
 import { checkUsable, keyPrefixOf, requireIndex } from '../../service/indexes/index-lookup.ts';
 import { toEntry } from '../../service/entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { canExpireInPart } from '../../metadata/indexes/catalog-changes.ts';
 import { levels } from '../../metadata/levels.ts';
 import { policies } from '../../metadata/policies.ts';
 import type { Caller } from '../../service/store.ts';
@@ -104,7 +105,7 @@ export function createSubscription(
     readsFormerLogs: level === 'ONE' && keepFormerHolders(deps, holders, { after, hasMoved }),
     replacement: typeof resumed === 'string' ? resumed : undefined,
     foreignGap: after?.points.keys().some((id) => deps.isRemote?.(id)) ? 'region' : undefined,
-    reachesEnough: () => reachesEnough(holders, level, (replica) => hub.isLive(replica)),
+    reachesEnough: () => reachesEnough(holders, { level, keyspace }, (id) => hub.isLive(id)),
     isDropped: async () => (await store.keyspace(caller, name))?.storageName !== storageName,
   };
   const toEvent = createEventFactory({ deps, caller, keyspace: latest, selector });
@@ -208,6 +209,9 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
   const { queries, catchUpLimiter } = common.hub;
   const { merges, mintsDots } = policies[keyspace.conflicts];
   const fromQuorum = createLookup({ store, trustsQuorum: true }, reading);
+  const { listsExpiring, isConverting } = requireIndex(keyspace, args.index ?? '');
+  const readExpiring = (first: number) =>
+    readMatches(reading, first, listsExpiring && !isConverting);
   const query = {
     ...{
       clock,
@@ -221,11 +225,7 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
     hasOldCursor: common.after !== undefined && common.after.unsentUs === undefined,
     readsUpToUs: common.after && mintsDots ? (clock.nowMs() + limits.warmUpWindowMs) * 1000 : 0,
     read: (key: string, doubted?: Cell) => (doubted ? lookup(key, doubted) : fromQuorum(key)),
-    // A merged document expires as a whole, and the other kinds of keyspace keep one version.
-    scan:
-      mintsDots && !merges && keyspace.replication !== 'LEADER'
-        ? { limiter: catchUpLimiter, read: (first: number) => readMatches(reading, first) }
-        : undefined,
+    scan: canExpireInPart(keyspace) ? { limiter: catchUpLimiter, read: readExpiring } : undefined,
   };
   return new Subscription(options, (subscriber, owner) => {
     const route = queries.open(subscriber, { ...selector, selections, merges });

@@ -55,14 +55,17 @@ export async function* readSnapshot(
   for await (const page of pagesOf(read)) yield entriesOf(page, storageName);
 }
 
-/** Yields the matches of a live query, one range after the other. */
+/** Yields the matches of a live query, one range after the other. See `Conditions.isExpiring`. */
 export async function* readMatches(
   { store, caller, args, level }: SnapshotOptions,
   first: number,
+  isExpiring = false,
 ): AsyncGenerator<RangeResult> {
   const query = { keyspace: args.keyspace, index: args.index ?? '', first, finishesIntents: true };
   for (const range of parseRanges(args))
-    yield* pagesOf((after) => store.find(caller, { ...query, ...range, after }, { level }));
+    yield* pagesOf((after) =>
+      store.find(caller, { ...query, ...range, isExpiring, after }, { level }),
+    );
 }
 
 async function* pagesOf(read: (after?: string) => Promise<RangeResult>) {

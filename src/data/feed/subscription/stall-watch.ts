@@ -1,5 +1,7 @@
 import type { Cancel, Clock } from '../../../base/runtime/clock.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { policies } from '../../metadata/policies.ts';
 import type { Holders } from '../keyspaces/holders.ts';
 import type { FeedLevel } from './feed-level.ts';
 
@@ -37,18 +39,22 @@ export class StallWatch {
   }
 }
 
-/** Returns whether the live replicas can confirm a change of each key. At ONE, they must include one of each majority. */
+/**
+ * Returns whether the live replicas can confirm a change of each key. At ONE, they must include one of each majority,
+ * and one of any two that may have minted attempts of the same write (see `AttemptLinker`).
+ */
 export function reachesEnough(
   { replicas, groups, layouts }: Holders,
-  level: FeedLevel,
+  { level, keyspace }: { readonly level: FeedLevel; readonly keyspace: Keyspace },
   isLive: (replica: string) => boolean,
 ): boolean {
   if (replicas.every(isLive)) return true;
+  const mints = policies[keyspace.conflicts].mintsDots && keyspace.replication !== 'LEADER';
   const regional = level === 'EACH_QUORUM' ? layouts.flat(2).map((one) => one.replicas) : [];
   return [...groups, ...regional].every((group) => {
     const followed = group.filter((id) => replicas.includes(id));
     const [all, live] = [followed.length, followed.filter(isLive).length];
-    if (level === 'ONE') return all - live < majority(all);
+    if (level === 'ONE') return all - live < Math.min(majority(all), mints ? 2 : Infinity);
     return live >= (level === 'ALL' ? all : majority(all));
   });
 }

@@ -8,6 +8,7 @@ import {
 import { namesIn } from '../../../base/json/pointer.ts';
 import { declaredTypeAt } from '../../models/declared-members.ts';
 import type { KeyspaceSettings } from '../keyspaces/keyspace.ts';
+import { policies } from '../policies.ts';
 import type { Rule } from '../../rules/rule.ts';
 import type { Index, IndexFailure } from './index-record.ts';
 import { usersCanWriteList } from './user-lists.ts';
@@ -69,27 +70,47 @@ export function withoutIndex(
 }
 
 /**
- * Gives the model's own indexes their `decodings`, and removes those of any other. An index stays ready, because the
- * backfill of the new version changes only the terms of unusual values. Returns undefined if nothing changes.
+ * Gives the model's own indexes their `decodings`, and removes those of any other. It also sets `listsExpiring` if
+ * keys can have siblings. An index stays ready, because the backfill of the new version changes only the terms of
+ * unusual values. Returns undefined if nothing changes.
  *
  * Call it only once older gateways are locked out, because they would compute other terms.
  */
 export function withDecodings(
   catalog: CatalogRecord,
-  { model, modelIndexes = [] }: Pick<KeyspaceSettings, 'model' | 'modelIndexes'>,
+  settings: Pick<KeyspaceSettings, 'model' | 'modelIndexes' | 'conflicts' | 'replication'>,
   nowMs: number,
 ): CatalogRecord | undefined {
+  const { model, modelIndexes = [] } = settings;
+  const listsExpiring = canExpireInPart(settings) || undefined;
   const decodingOf = (path: string): Decoding => {
     const type = model && declaredTypeAt(model, namesIn(path));
     return type?.kind === 'scalar' && type.name === 'DateTime' ? 'time' : 'scalar';
   };
   const indexes = catalog.indexes.map((index) => {
     const decodings = modelIndexes.includes(index.name) ? index.fields.map(decodingOf) : undefined;
-    if (decodings?.join() === index.decodings?.join()) return index;
-    return { ...index, decodings, ...(index.isReady && ({ isConverting: true } as const)) };
+    if (decodings?.join() === index.decodings?.join() && listsExpiring === index.listsExpiring)
+      return index;
+    // An ID is the time of creation. Some replicas may have built an index that is not ready yet.
+    const hasEntries = index.isReady || parseInt(index.id, 36) < Math.floor(nowMs);
+    return {
+      ...index,
+      decodings,
+      listsExpiring,
+      ...(hasEntries && ({ isConverting: true } as const)),
+    };
   });
   if (indexes.every((index, at) => index === catalog.indexes[at])) return undefined;
   return { version: versionAfter(catalog.version, nowMs), indexes };
+}
+
+/** A merged document expires as a whole, and the other kinds of keyspace keep one version. */
+export function canExpireInPart({
+  conflicts,
+  replication,
+}: Pick<KeyspaceSettings, 'conflicts' | 'replication'>): boolean {
+  const { mintsDots, merges } = policies[conflicts];
+  return mintsDots && !merges && replication !== 'LEADER';
 }
 
 /** Records that every member has built `builtVersion`. Returns undefined if nothing changes. */

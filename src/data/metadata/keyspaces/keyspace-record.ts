@@ -101,6 +101,7 @@ const indexSchema = z.object({
     .array(z.enum(['scalar', 'time']))
     .readonly()
     .optional(),
+  listsExpiring: z.literal(true).optional(),
   isReady: z.boolean(),
   rebuiltAt: z.int().optional(),
   isConverting: z.literal(true).optional(),

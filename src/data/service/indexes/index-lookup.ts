@@ -66,6 +66,7 @@ export function catalogOf({ indexes = [], indexVersion = 0, conflicts }: Keyspac
         id: index.id,
         ...toIndexInput(index),
         ...(index.decodings && { decodings: index.decodings }),
+        ...(index.listsExpiring && { listsExpiring: true }),
       })),
   };
 }
