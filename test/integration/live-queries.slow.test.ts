@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
+import { featureLevels } from '../../src/replication/replica/gateway-level.ts';
 import { send } from '../support/edge.ts';
 import { startRealEdge } from '../support/real-edge.ts';
 
@@ -96,4 +97,25 @@ test('a list of keys sends a snapshot and resumes', async () => {
   expect(await resumed.take(2)).toEqual(['FeedBookmark', '+k3']);
   for (const key of ['k2', 'k1']) await put(key, 3);
   expect(await resumed.take(1)).toEqual(['+k1']);
+});
+
+test('a live query finds an expiring sibling in the index, once older gateways are locked out', async () => {
+  const { cluster } = edge;
+  for (const { id } of cluster.replicas)
+    await cluster.query(id, 'update replica set min_gateway_level = $1', [featureLevels.decodings]);
+  other = await edge.another();
+  await mutate(
+    'createIndex(keyspace: "tasks", input: { name: "byTeam", fields: ["/team"] }) { state }',
+  );
+  await put('shared', '{ team: "red" }');
+  await mutate(
+    'put(keyspace: "tasks", key: "shared", value: { team: "blue" }, ttlSeconds: 6, consistency: ALL) { writeId }',
+  );
+  const copies = await cluster.query(
+    'replica-1',
+    `select from index_entries where position like '%!~%'`,
+  );
+  expect(copies).toHaveLength(2);
+  const blue = subscribe('index: "byTeam", equal: ["blue"]');
+  expect(await blue.take(2)).toEqual(['FeedBookmark', '-shared']);
 });
