@@ -1,8 +1,9 @@
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, test } from '@jest/globals';
 import { parseExtension } from '../../../src/api/graphql/derived/extension.ts';
 import { segmentLimits } from '../../../src/data/service/count/count-parts.ts';
 import { admin, user, withModels } from '../../graphql/models/support.ts';
 import { withOverrides } from '../../simulation/controls/stores.ts';
+import { Moves } from '../../simulation/world/moves.ts';
 import { runSeed } from '../../support/seed.ts';
 
 const sdl = `type Owner @model @allow(to: [READ], when: "true") { id: ID!  name: String  tasks: TaskConnection! @hasMany(index: "byOwner") }
@@ -26,7 +27,7 @@ const usualLimits = { ...segmentLimits };
 afterEach(() => void Object.assign(segmentLimits, usualLimits));
 
 /** Ada has eight open tasks of one hour each. */
-const withTasks = (cluster, body) =>
+const withTasks = ({ settings = {}, ...cluster }, body) =>
   withModels(
     sdl,
     async (context) => {
@@ -36,14 +37,17 @@ const withTasks = (cluster, body) =>
         await context.put('Task', id, { owner: 'ada', status: 'todo', hours: 1 });
       return body(context);
     },
-    { cluster: { seed: runSeed, ...cluster } },
+    { settingsOf: () => settings, cluster: { seed: runSeed, ...cluster } },
   );
 
-/** Counts while the named tasks change, and returns the distinct results without the reported records. */
-async function remainders(cluster) {
+/**
+ * Counts while the named tasks change, and returns the distinct results without the reported records. `disturb`
+ * runs before each round, and returns true to ask for another.
+ */
+async function remainders({ disturb = (_world, _round): unknown => false, level, ...cluster }) {
   Object.assign(segmentLimits, { firstKeys: 3, keys: 6 });
   const found = new Set();
-  await withTasks(cluster, async ({ world, run, store }) => {
+  await withTasks(cluster, async ({ world, run, there, store }) => {
     const random = world.randomFor('writes');
     const pick = (items) => items[Math.floor(random.next() * items.length)];
     const change = async (key) => {
@@ -53,16 +57,16 @@ async function remainders(cluster) {
         status: pick(['todo', 'doing', 'done']),
         hours: pick([2, 3]),
       });
-      await store.put(admin, { keyspace: 'Task', key, value, overwrite: true }, {});
+      await store.put(admin, { keyspace: 'Task', key, value, overwrite: true }, { level });
     };
-    for (let round = 0; round < 12; round++) {
+    for (let round = 0; (await disturb(world, round)) || round < 12; round++) {
       const options = {
         as: pick([admin, user('ada')]),
         compiled: pick([true, false]),
-        preferences: naming([...'bhp']),
+        preferences: { ...naming([...'bhp']), read: level },
       };
       const [{ data, errors, quorate }] = await Promise.all([
-        run(query, options),
+        pick([run, there.run])(query, options),
         ...[...'bhp'].map(change),
       ]);
       expect(errors).toBeUndefined();
@@ -78,12 +82,43 @@ async function remainders(cluster) {
   return [...found];
 }
 
-test.each([3, 12])(
-  'a summary reports exactly the named records that it includes, on %i replicas',
-  async (replicas) => {
-    expect(await remainders({ replicas })).toEqual([8]);
-  },
-);
+/** Each replica returns without the writes that it has missed. */
+async function crashInTurn(world, round) {
+  if (round % 3 > 0) return;
+  for (const server of world.servers) server.recover();
+  await world.sleep(6_000);
+  world.servers[(round / 3) % 3].crash();
+}
+
+const twoRegions = {
+  replicas: 6,
+  regions: { replicas: [...'aaabbb'], gateways: [...'ab'], crossingMs: 20 },
+  settings: { regions: [...'ab'].map((region) => ({ region, copies: 3 })) },
+};
+
+describe('a summary reports exactly the named records that it includes', () => {
+  test.each([
+    ['on 3 replicas', {}],
+    ['on 12 replicas', { replicas: 12 }],
+    ['with a replica down', { disturb: crashInTurn, withoutHints: true, antiEntropyEveryMs: 0 }],
+    ['in each of two regions', { ...twoRegions, level: 'LOCAL_QUORUM' }],
+    ['across two regions', { ...twoRegions, level: 'QUORUM' }],
+  ])('%s', async (_, options) => {
+    expect(await remainders(options)).toEqual([8]);
+  });
+
+  test('during a move', async () => {
+    const stages = new Set();
+    const disturb = async (world, round) => {
+      await (round === 0 ? new Moves(world).grow(7) : world.sleep(200));
+      const { change } = world.gateways[0].assembled.topology.manager.current;
+      stages.add(change?.stage);
+      return Boolean(change);
+    };
+    expect(await remainders({ replicas: 7, initialMembers: 3, disturb })).toEqual([8]);
+    expect(stages).toContain('NEW');
+  });
+});
 
 test('control: not if the replicas also count them', async () => {
   const link = (inner) =>
