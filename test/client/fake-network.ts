@@ -267,7 +267,8 @@ export function createFakeNetwork(gateway) {
         let position = gateway.log.length;
         const follower = () => {
           for (; position < gateway.log.length; position++) {
-            const { tenant, model, id: key, record } = gateway.log[position];
+            const { tenant, model, id: key, record, isGap } = gateway.log[position];
+            if (tenant === this.tenant && isGap) event({ __typename: 'FeedGap' });
             if (tenant !== this.tenant || !model) continue;
             if (related.some((one) => one.model === model.name)) event({ __typename: 'FeedGap' });
             if (model.name !== own.name) continue;

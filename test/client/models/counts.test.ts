@@ -185,33 +185,23 @@ test('a count follows others while more writes are queued than a request can nam
   expect(history.slice(history.indexOf(124))).toEqual([124, 125]);
 });
 
-describe('beside a list with more pages, a count changes with the rows', () => {
-  const changes = [
-    ['is created', () => add('1'), '5 1cd'],
-    ['is deleted', () => run(mutations.remove, { id: 'c' }), '3 de'],
-    ['leaves', () => run(mutations.update, { id: 'c', input: { due: 1 } }), '3 de'],
-  ];
-  const describeList = ({ list }) => `${list.totalCount} ${idsOf(list)}`;
-
-  test.each(changes)('if a row %s just before an outage', async (_, change, expected) => {
-    const { history } = await open(paged, describeList);
+test.each([
+  ['is created', () => add('1'), '4 1cd', '5 1cd'],
+  ['is deleted', () => run(mutations.remove, { id: 'c' }), '4 de', '3 def'],
+  ['leaves', () => run(mutations.update, { id: 'c', input: { due: 1 } }), '4 de', '3 def'],
+])(
+  'beside a list with more pages, a count waits for a read if a row %s',
+  async (_, change, during, after) => {
+    const { history } = await open(paged, ({ list }) => `${list.totalCount} ${idsOf(list)}`);
     world.network.fate = () => ({ status: 502 });
     await change();
     await pass(10_000);
-    expect(history).toEqual(['4 cde', expected]);
-  });
-
-  test('and not before them, if it is read while their events are late', async () => {
-    const { history } = await open(paged, describeList);
-    world.network.fate = () => ({ requestMs: 500 });
-    await add('x');
-    await pass(200);
-    world.network.socketDelayMs = 5_000;
-    await run(mutations.remove, { id: 'c' });
-    await pass(20_000);
-    expect(history).toEqual(['4 cde', '5 cde', '4 de', '4 def']);
-  });
-});
+    expect(history).toEqual(['4 cde', during]);
+    world.network.fate = () => ({});
+    await pass(30_000);
+    expect(history.at(-1)).toBe(after);
+  },
+);
 
 test('a new row appears with its count, or after a second without it', async () => {
   const text = '{ projects { nodes { id tasks { totalCount } } } }';

@@ -54,9 +54,16 @@ export class Rereads<Value> {
     const task = this.#running.get(list);
     const neededAt = Math.max(list.neededAt, list.liveAt < Infinity ? list.staleAt : 0);
     const isNeeded = list.readAt < neededAt && (task?.startedAt ?? 0) < neededAt;
-    if (isNeeded && !(list.spec.dependsOn && list.edge))
+    if (isNeeded && !this.#waitsForRound(list))
       return ignore(this.#runOnList(list, () => this.#reread(list)));
     if (!task && list.edge) this.#maintain(list, isNeeded, nowMs);
+  }
+
+  /** After a gap, a count is read together with its rows. */
+  #waitsForRound({ spec, edge, neededAt, liveAt }: ListState<Value>): boolean {
+    if (!spec.dependsOn || !edge) return false;
+    const lists = neededAt === liveAt ? this.#deps.data.listsOf(spec.selection.key) : [];
+    return !lists.some((one) => one.isLive && !one.spec.dependsOn);
   }
 
   /** Keeps a loaded list exact and full. */

@@ -167,11 +167,6 @@ export class SyncData<Value> {
     return list.isWindow && viewed.length > list.size ? viewed.slice(0, list.size) : viewed;
   }
 
-  /** Counts the loaded rows with pending edits, including those beyond a window. */
-  rowCount(list: ListState<Value>): number {
-    return this.#rowsOf(list).viewed.length;
-  }
-
   /** Returns whether loaded rows follow those that a list shows. */
   overflows(list: ListState<Value>): boolean {
     return list.isWindow && this.#rowsOf(list).viewed.length > list.size;

@@ -4,20 +4,21 @@
  */
 import { quorumCovering } from '../../links/named-level.ts';
 import { sameJson } from '../../sync/json.ts';
+import type { Row } from '../../sync/list-spec.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { Origin, SyncData } from '../../sync/sync-data.ts';
 import type { Selected } from '../documents/selections.ts';
 import { keyspaceOf, membersOf, type ModelCatalog, type Values } from '../schema/catalog.ts';
-import { fieldOf } from '../schema/filter.ts';
 import { specOf, type ModelList } from '../schema/list-spec.ts';
 import type { PendingEdits } from './edits.ts';
-import { growthOf, withChanges, type Change } from './summary-changes.ts';
+import { withChanges, type Change } from './summary-changes.ts';
 import { emptySummary, limitedCount, merge, leavesOf, upToOf, without } from './summary-fields.ts';
 import type { SummaryResponse } from './summary-response.ts';
 
 type ModelRecord = RecordState<Values>;
 /** A record's values if it matches, null if it does not, and undefined if the client cannot decide. */
 type Match = Values | null | undefined;
+type MatchOf = (record: ModelRecord) => Match;
 
 export interface SummariesDeps {
   readonly data: SyncData<Values>;
@@ -43,15 +44,11 @@ class State {
   /** See `strengthOf`. */
   strength = Infinity;
   /** The state in which `extras` include each edited record and each loaded row, as far as that is known. */
-  readonly basis = new Map<ModelRecord, Values | null>();
-  /** The rows that have been loaded since the read. */
-  readonly rows = new Set<ModelRecord>();
-  /** The records that a gateway has counted in another state than the client knows. */
-  readonly disputed = new Set<ModelRecord>();
-  /** Whether the count includes changes whose events have yet to arrive. */
-  isAhead = false;
-  /** Whether the application has read a count that older rows contradict. */
-  overrulesRows = false;
+  basis = new Map<ModelRecord, Values | null>();
+  /** The records that have had pending edits since the read. Only their changes are applied to `extras`. */
+  readonly edited = new Set<ModelRecord>();
+  /** All matches, as a complete list last had them while it was current. */
+  allRows: readonly Row[] | undefined;
   isPublished = false;
 }
 
@@ -87,18 +84,14 @@ export class Summaries {
   pending(lists: readonly ModelList[] = []): Record<string, string[]> {
     const { catalog, edits } = this.#deps;
     const summaries = lists.filter(({ spec }) => spec.isSummary);
-    const changed = summaries.flatMap((list) =>
-      [...this.#stateOf(list).basis].flatMap(([record, from]) =>
-        sameJson(from, matchOr(confirmedIn(list, record), from)) ? [] : record,
-      ),
-    );
+    const written = summaries.flatMap((list) => this.#written(list));
     const paged = summaries
       .flatMap((list) => this.#listsBeside(list))
       .filter((list) => !list.isComplete);
     const ids = new Map<string, Set<string>>();
     for (const { collection, id } of [
       ...edits.records(),
-      ...changed,
+      ...written,
       ...paged.flatMap((list) => this.#rowsOf(list)),
     ]) {
       const model = catalog.model(collection);
@@ -124,13 +117,14 @@ export class Summaries {
   #takeIn(list: ModelList, read: SummaryRead, overlaps: boolean): void {
     const isKnown = this.#isKnown(list);
     const previous = this.confirmed(list);
-    const values = this.#atConfirmedRecords(list, read, previous['totalCount']);
+    const { values, basis, isDisputed } = this.#withOwnWrites(list, read);
     const required = this.#requiredStrength(list);
     const strength = Math.max(strengthOf(list, read.level), read.kind === 'quorum' ? required : 0);
     const isOutranked = read.startedAt < this.#stateOf(list).readAt || strength < required;
     const isDropped = isKnown && (overlaps || isOutranked);
-    if (!isDropped) this.#replace(list, { ...read, strength }, previous, values);
+    if (!isDropped) this.#replace(list, { ...read, strength, basis }, previous, values);
     else if (!isUnread(list)) list.extras = membersOf(merge(values, list.extras));
+    if (isDisputed) this.#reread(list);
     // A count has no revision, so a quorum decides between two that differ.
     const isDisputable = isDropped || (read.kind !== 'quorum' && list.liveAt < Infinity);
     const differs = !sameJson(merge(previous, values), merge(values, previous));
@@ -143,20 +137,20 @@ export class Summaries {
     const state = this.#stateOf(list);
     state.isPublished = true;
     this.#track(list);
-    const confirmed = this.#changed(list, (record) => confirmedIn(list, record));
     // Not every change comes with an event, and the basis may have been a stale row.
+    const later = [...state.basis.keys()].filter(
+      (one) => changedAtIn(list, one) > state.receivedAt,
+    );
+    const confirmed = this.#changed(list, later, (record) => confirmedIn(list, record));
     if (!sameJson(confirmed, baseOf(list))) list.staleAt = Math.max(list.staleAt, state.receivedAt);
-    const values = this.#changed(list, (record) =>
+    return this.#withEdits(list, (record) =>
       data.hasEdits(record) ? matchIn(list, data.view(record)) : confirmedIn(list, record),
     );
-    return this.#agreeWithRows(list, values, (one) => data.rowCount(one));
   }
 
   /** Returns the fields without pending edits, as a stored cache holds them. */
   confirmed(list: ModelList): Values {
-    if (isUnread(list)) return {};
-    const values = this.#changed(list, (record) => confirmedIn(list, record));
-    return this.#agreeWithRows(list, values, (one) => this.#deps.data.confirmedRows(one).length);
+    return isUnread(list) ? {} : this.#withEdits(list, (record) => confirmedIn(list, record));
   }
 
   /** Returns whether to delay showing changes, because a new row would have 0 in place of an unread count. */
@@ -197,113 +191,85 @@ export class Summaries {
       });
   }
 
-  /** Returns what the gateway would have computed, had it seen each named record in its confirmed state. */
-  #atConfirmedRecords(list: ModelList, read: SummaryRead, expectedCount: unknown): Values {
-    const { data } = this.#deps;
+  /** Returns the edited records whose confirmed state has changed since the read. */
+  #written(list: ModelList): ModelRecord[] {
+    const { basis, edited } = this.#stateOf(list);
+    return [...edited].filter((one) => !sameJson(basis.get(one), this.#basisOf(list, one)));
+  }
+
+  /**
+   * Returns what the gateway would have computed, had it seen the records that this client writes in their confirmed
+   * states. If it has seen another state of one that has no edits left, another user may have changed that.
+   */
+  #withOwnWrites(list: ModelList, { named, fields, startedAt }: SummaryRead) {
+    const { data, edits } = this.#deps;
+    const { collection } = list;
     const { model } = specOf(list).selection;
-    const { basis, disputed } = this.#stateOf(list);
-    const records = [...read.named].flatMap((id) => data.peek(list.collection, id) ?? []);
-    let all: Values = {};
-    for (const { values, included } of read.fields) {
-      const changeOf = (record: ModelRecord): Change => {
-        const from = included.get(record.id) ?? null;
-        return [from, matchOr(this.#basisOf(list, record), from)];
-      };
-      all = membersOf(merge(all, withChanges(model, values, records.map(changeOf))));
-      for (const record of records)
-        if (
-          !data.hasEdits(record) &&
-          !sameJson(withChanges(model, values, [changeOf(record)]), values)
-        )
-          disputed.add(record);
+    const sent = edits.attemptsSince(collection, startedAt);
+    const own = new Set(
+      [...sent, ...edits.records(collection), ...this.#written(list)].map(({ id }) => id),
+    );
+    const basis: State['basis'] = new Map();
+    for (const id of new Set([...named, ...own])) {
+      const record = data.record(collection, id);
+      const isPlaced = named.has(id) || this.#stateOf(list).basis.has(record);
+      const known = own.has(id) && isPlaced ? this.#basisOf(list, record) : undefined;
+      const from = named.has(id) ? matchOr(known, reportOn(id, fields)) : known;
+      if (from !== undefined) basis.set(record, from);
     }
-    // Others have changed these rows during the read, which must not set the count back.
-    for (const [record, from] of basis) {
-      if (read.named.has(record.id) || changedAtIn(list, record) < read.startedAt) continue;
-      const changes = [[from, matchOr(confirmedIn(list, record), from)] as const];
-      if (growthOf(changes) * (Number(expectedCount) - Number(all['totalCount'])) > 0) {
-        all = withChanges(model, all, changes);
-        this.#reread(list);
-      }
-    }
-    return all;
+    const reported = [...basis].filter(([{ id }]) => named.has(id) && own.has(id));
+    const valuesWith = (states: typeof reported) =>
+      fields.reduce<Values>((all, { values, included }) => {
+        const changes = states.map(([{ id }, to]): Change => [included.get(id) ?? null, to]);
+        return membersOf(merge(all, withChanges(model, values, changes)));
+      }, {});
+    const isDisputed = reported.some(
+      (state) => !data.hasEdits(state[0]) && !sameJson(valuesWith([state]), valuesWith([])),
+    );
+    return { values: valuesWith(reported), basis, isDisputed };
   }
 
   #replace(
     list: ModelList,
-    read: SummaryRead & { strength: number },
+    read: SummaryRead & Pick<State, 'strength' | 'basis'>,
     previous: Values,
     values: Values,
   ): void {
-    const { data, edits } = this.#deps;
+    const { data } = this.#deps;
     const state = this.#stateOf(list);
     const count = values['totalCount'];
-    const surprise = Math.abs(Number(count) - Number(previous['totalCount']));
-    const isUnplaced = (record: ModelRecord) =>
-      !state.basis.has(record) &&
-      Math.max(record.reportedAt, list.departures.get(record.id) ?? 0) > state.readAt;
-    state.isAhead =
-      surprise > 0 && surprise > data.records(list.collection).filter(isUnplaced).length;
     list.extras = withOneCount(
       membersOf(merge(previous, values)),
       count !== undefined,
       state.fields,
     );
     [state.readAt, state.receivedAt, state.strength] = [read.startedAt, data.tick(), read.strength];
-    state.basis.clear();
-    state.rows.clear();
-    for (const id of read.named) {
-      const record = data.record(list.collection, id);
-      const reports = read.fields
-        .map(({ included }) => included.get(id))
-        .filter((one) => one !== undefined);
-      const reported = reports[0] ? reports.reduce((a, b) => ({ ...a, ...b })) : null;
-      state.basis.set(record, matchOr(this.#basisOf(list, record), reported));
-    }
-    for (const record of edits.records(list.collection)) this.#trackEdited(list, record);
-    this.#track(list);
-    const behind = this.#listsBeside(list).filter(
-      (one) =>
-        count !== undefined && this.#hasAllRows(one) && data.confirmedRows(one).length !== count,
-    );
-    state.overrulesRows = behind.length > 0 && read.kind === 'read';
+    state.basis = read.basis;
+    state.edited.clear();
+    state.allRows = undefined;
     // A count that an event has overtaken is read again anyway.
-    if (list.outdatedAt < read.startedAt) for (const one of behind) this.#reread(one);
+    if (count !== undefined && list.outdatedAt < read.startedAt)
+      for (const one of this.#listsBeside(list))
+        if (this.#hasAllRows(one) && data.confirmedRows(one).length !== count) this.#reread(one);
+    this.#track(list);
   }
 
   /** Adds new edits and rows to the basis, before they change. */
   #track(summary: ModelList): void {
-    const { edits } = this.#deps;
-    const { basis, rows, isAhead, readAt, receivedAt } = this.#stateOf(summary);
+    const { data, edits } = this.#deps;
+    const state = this.#stateOf(summary);
     this.#dropRefused(summary);
-    this.#settleDisputes(summary);
-    // A write from a stored outbox may have been applied before the read.
-    for (const record of edits.records(summary.collection))
-      if (this.#trackEdited(summary, record) && edits.isSent(record) && summary.edge)
+    for (const record of edits.records(summary.collection)) {
+      // A write from a stored outbox may have been applied before the read.
+      if (this.#addToBasis(summary, record) && edits.isSent(record) && summary.edge)
         this.#reread(summary);
-    for (const list of this.#listsBeside(summary))
-      for (const record of this.#rowsOf(list).filter((one) => !rows.has(one))) {
-        rows.add(record);
-        const { reportedAt, confirmedAt } = record;
-        const match = confirmedIn(summary, record);
-        if (basis.has(record) || !match) continue;
-        if (reportedAt <= readAt && (!isAhead || confirmedAt >= readAt)) basis.set(record, match);
-        else if (
-          !isAhead &&
-          reportedAt > Math.max(receivedAt, confirmedAt) &&
-          admitsOnlyNewMatches(list)
-        )
-          basis.set(record, null);
-      }
-  }
-
-  /** An event brings a live row up to date. Any other record needs a read that does not name it. */
-  #settleDisputes(summary: ModelList): void {
-    const { disputed } = this.#stateOf(summary);
-    if (disputed.size === 0) return;
-    const rows = this.#listsBeside(summary).flatMap((list) => this.#rowsOf(list));
-    for (const record of disputed)
-      if (!rows.includes(record) && disputed.delete(record)) this.#reread(summary);
+      state.edited.add(record);
+    }
+    for (const list of this.#listsBeside(summary)) {
+      for (const record of this.#rowsOf(list)) this.#addToBasis(summary, record);
+      if (this.#hasAllRows(list) && list.readAt >= Math.max(list.liveAt, list.staleAt))
+        state.allRows = data.confirmedRows(list);
+    }
   }
 
   /** A creation may have been refused because its record exists, which the count must then include. */
@@ -315,9 +281,13 @@ export class Summaries {
   }
 
   /** Returns whether it has added the record. An update or a deletion does not say what an unread record was. */
-  #trackEdited(list: ModelList, record: ModelRecord): boolean {
-    const { basis } = this.#stateOf(list);
-    const from = basis.has(record) ? undefined : this.#basisOf(list, record);
+  #addToBasis(list: ModelList, record: ModelRecord): boolean {
+    const { basis, readAt } = this.#stateOf(list);
+    if (basis.has(record)) return false;
+    const from = this.#basisOf(list, record);
+    // An event does not say whether the read has seen its change.
+    const reportedAt = from ? record.reportedAt : (list.departures.get(record.id) ?? 0);
+    if (list.isLive && list.edge && reportedAt > readAt) return false;
     if (from !== undefined) basis.set(record, from);
     return from !== undefined;
   }
@@ -329,27 +299,29 @@ export class Summaries {
       : confirmedIn(list, record);
   }
 
-  #changed(list: ModelList, matchOf: (record: ModelRecord) => Match): Values {
-    const changes = [...this.#stateOf(list).basis].map(([record, from]): Change => [
-      from,
-      matchOr(matchOf(record), from),
-    ]);
+  #changed(list: ModelList, records: Iterable<ModelRecord>, matchOf: MatchOf): Values {
+    const { basis } = this.#stateOf(list);
+    const changes = [...records].flatMap((record): Change[] => {
+      const from = basis.get(record);
+      return from === undefined ? [] : [[from, matchOr(matchOf(record), from)]];
+    });
     return withChanges(specOf(list).selection.model, baseOf(list), changes);
   }
 
-  /** A live list of the same selection sets the count if it has all rows, and otherwise its minimum. */
-  #agreeWithRows(summary: ModelList, values: Values, sizeOf: (list: ModelList) => number): Values {
-    const { overrulesRows, readAt } = this.#stateOf(summary);
+  /** Other users' changes wait for a read. Applying only those of the loaded rows would give a result that was never true. */
+  #withEdits(list: ModelList, matchOf: MatchOf): Values {
+    const { edited, allRows } = this.#stateOf(list);
+    const values = this.#changed(list, edited, matchOf);
     const count = values['totalCount'];
     if (typeof count !== 'number') return values;
-    const lists = this.#listsBeside(summary).filter(
-      (list) => !overrulesRows || list.readAt >= readAt,
-    );
-    const complete = lists.find((list) => this.#hasAllRows(list));
-    return {
-      ...values,
-      totalCount: complete ? sizeOf(complete) : Math.max(0, count, ...lists.map(sizeOf)),
-    };
+    if (!allRows || list.deniedAt > 0) return { ...values, totalCount: Math.max(0, count) };
+    const ids = new Set(allRows.map(({ id }) => id));
+    for (const record of edited) {
+      const match = matchOf(record);
+      if (match) ids.add(record.id);
+      else if (match === null) ids.delete(record.id);
+    }
+    return { ...values, totalCount: ids.size };
   }
 
   /** Returns the live lists that have loaded rows of a live summary's selection, at its level. */
@@ -423,17 +395,10 @@ function matchOr(match: Match, otherwise: Values | null): Values | null {
   return match;
 }
 
-/** Returns whether a row that an event adds cannot have moved there from the part that is not loaded. */
-function admitsOnlyNewMatches(list: ModelList): boolean {
-  const { selection, offset } = specOf(list);
-  const { model, index, filter, orderBy } = selection;
-  const ordered = [orderBy ?? []].flat().flatMap((one) => Object.keys(membersOf(one)));
-  const free = index?.fields.filter((name) => typeof (filter[name] ?? {}) === 'object') ?? [];
-  const isFixed = (name: string): boolean => {
-    const { isImmutable, setTo } = fieldOf(model, name) ?? {};
-    return name === 'id' || isImmutable === true || setTo === 'createdAt';
-  };
-  return list.isComplete || (!offset && (ordered.length > 0 ? ordered : free).every(isFixed));
+/** Returns the values with which a gateway has counted a named record, or null if it has not. */
+function reportOn(id: string, fields: SummaryResponse['fields']): Values | null {
+  const reports = fields.flatMap(({ included }) => included.get(id) ?? []);
+  return reports[0] ? reports.reduce((a, b) => ({ ...a, ...b })) : null;
 }
 
 /** Ranks a level by the writes that it sees. Undefined stands for the model's default. */

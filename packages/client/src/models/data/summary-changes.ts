@@ -20,7 +20,7 @@ export function withChanges(model: Model, summary: Values, all: readonly Change[
   });
 }
 
-export function growthOf(changes: readonly (readonly [unknown, unknown])[]): number {
+function growthOf(changes: readonly (readonly [unknown, unknown])[]): number {
   return changes.reduce((sum, [from, to]) => sum + Number(to !== null) - Number(from !== null), 0);
 }
 
