@@ -35,15 +35,19 @@ begin
     end if;
     logged := nullif(current_setting('quorate.last_logged', true), '')::bigint;
     if logged is not null then
-      update changes c set removed_terms = array_to_string(removed, E'\x01')
-      where c.xid = pg_current_xact_id() and c.key = new.key and c.keyspace = new.keyspace and c.tenant = new.tenant
-        and c.seq > logged and c.seq <= logged + 16
-      returning c.seq into logged;
+      with updated as (
+        update changes c set removed_terms = array_to_string(removed, E'\x01')
+        where c.xid = pg_current_xact_id() and c.key = new.key and c.keyspace = new.keyspace and c.tenant = new.tenant
+          and c.seq > logged and c.seq <= logged + 16
+        returning c.seq
+      ) select max(seq) into logged from updated;
     end if;
     if logged is null then
-      update changes c set removed_terms = array_to_string(removed, E'\x01')
-      where c.xid = pg_current_xact_id() and c.key = new.key and c.keyspace = new.keyspace and c.tenant = new.tenant
-      returning c.seq into logged;
+      with updated as (
+        update changes c set removed_terms = array_to_string(removed, E'\x01')
+        where c.xid = pg_current_xact_id() and c.key = new.key and c.keyspace = new.keyspace and c.tenant = new.tenant
+        returning c.seq
+      ) select max(seq) into logged from updated;
     end if;
     logged := set_config('quorate.last_logged', coalesce(logged, 0)::text, true)::bigint;
   end if;
