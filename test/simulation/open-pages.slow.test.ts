@@ -60,7 +60,7 @@ const changes = [
 
 const textOf = (value) => canonicalStringify(JSON.parse(JSON.stringify(value)));
 
-/** Each page has its own client, so that no other page's requests tell it of a push. */
+/** Each page has its own client, so that no other page's requests reveal a push. */
 function openPage(world, driver, name: string) {
   const browser = new Browser(world, {
     ...{ tenant, user: 'ada', apiOf: (gateway) => driver.apiOf(gateway) },
