@@ -7,10 +7,12 @@ export function hasNetwork(): boolean {
 export function onNetworkChange(listener: () => void): () => void {
   // React Native has a `window` without events.
   if (typeof window === 'undefined' || !('addEventListener' in window)) return () => undefined;
+  // A test environment can remove the global while a retry is waiting.
+  const target = window;
   const events = ['online', 'offline'] as const;
-  for (const event of events) window.addEventListener(event, listener);
+  for (const event of events) target.addEventListener(event, listener);
   return () => {
-    for (const event of events) window.removeEventListener(event, listener);
+    for (const event of events) target.removeEventListener(event, listener);
   };
 }
 
