@@ -1,3 +1,4 @@
+import { gql } from '@apollo/client';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { livenessOf } from '../../../packages/client/src/sync/live-status.ts';
 import { createTypedWorld, mutations, sdl } from '../typed-world.ts';
@@ -63,4 +64,18 @@ test('an unused feed gives up its quota to a new page', async () => {
   (await open('{ tasks { nodes { id } } }')).close();
   const page = await open('{ task(id: "a") { due } }');
   expect([state(), page.now.error, world.network.follows.length]).toEqual(['live', undefined, 4]);
+});
+
+test('a stored cache has the current list, and not the one that a push has replaced', async () => {
+  const text = '{ tasks(where: { title: { eq: "x" } }, first: 1) { totalCount nodes { id } } }';
+  const page = await open(text);
+  await finish(world.gateway.push('ann', sdl.replace('title: String', '$& @caseInsensitive')));
+  await open('{ projects { nodes { id } } }');
+  for (const [id, title] of ['aX', 'bX', 'cx'])
+    await world.run('ann', mutations.update, { id, input: { title } });
+  await pass(5_000);
+  expect(page.now.data.tasks.totalCount).toBe(3);
+  const next = world.connect();
+  next.cache.restore(client.cache.extract());
+  expect(next.readQuery({ query: gql(text) })).toEqual(page.now.data);
 });

@@ -86,12 +86,22 @@ function withSnapshot(
     if (value === undefined) Reflect.deleteProperty(entries, key);
     else entries[key] = { ...(value as StoreObject | null), [stateField]: value !== null };
   }
-  const loaded = [...data.lists.values()].filter(({ edge, deniedAt }) => edge && deniedAt === 0);
+  const loaded = [...data.lists.values()]
+    .filter(({ edge, deniedAt }) => edge && deniedAt === 0)
+    .filter((list) => !isReplaced(models, list));
   const stored = (list: ModelList) => storedListOf(list, models);
   const lists = loaded.filter((list) => !isQuery(specOf(list))).map(stored);
   const queries = loaded.filter((list) => isQuery(specOf(list))).map(stored);
   const snapshot: Snapshot = { format: 1, catalog, lists, queries };
   return { ...entries, [snapshotId]: { json: JSON.stringify(snapshot) } };
+}
+
+/** Returns whether a push has given a list's arguments another meaning. It would be restored in place of its successor. */
+function isReplaced({ catalog }: UserModels, list: ModelList): boolean {
+  const { selection, args, isSummary } = specOf(list);
+  const root = catalog.root('query', selection.field);
+  const key = isSummary ? 'key' : 'orderedKey';
+  return !root || listSpecOf(root.model, root.index, args).selection[key] !== selection[key];
 }
 
 function storedListOf(list: ModelList, { data, summaries }: UserModels): StoredList {
