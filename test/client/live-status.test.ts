@@ -2,7 +2,7 @@ import { gql } from '@apollo/client';
 import { useQuery } from '@apollo/client/react';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { watchLiveStatus } from '../../packages/client/src/connect.ts';
-import { useLiveStatus, useRange } from '../../packages/client/src/react.ts';
+import { useEntry, useLiveStatus, useRange } from '../../packages/client/src/react.ts';
 import { createTypedWorld, mutations } from './typed-world.ts';
 import { pass } from './world.ts';
 
@@ -127,4 +127,36 @@ describe.each([
     await pass(30_000).finally(() => (globalThis.setTimeout = setTimer));
     expect(delays).toEqual([]);
   });
+});
+
+test.each([
+  ['a record', () => useQuery(gql('{ task(id: "a") { title } }'))],
+  ['a key', () => useEntry('merge', 'k')],
+])('the status of %s is interrupted while it cannot be read after a gap', async (_, hook) => {
+  await world.open(client, hook);
+  await pass(5_000);
+  world.network.fate = () => ({ status: 502 });
+  world.gateway.publish({ tenant: 'ann', keyspace: 'merge', isGap: true });
+  await pass(30_000);
+  expect(states.slice(3)).toEqual(['interrupted']);
+  world.network.fate = () => ({});
+  await pass(30_000);
+  expect(states.slice(4)).toEqual(['live']);
+});
+
+test('the status is not live while a count is unread, even if a write has voided its first reads', async () => {
+  const create = (id) => ({ input: { id, projectId: 'q', due: 1 } });
+  for (const id of 'vwxyz') await world.run('ann', mutations.create, create(id));
+  const page = world.query(client, '{ projects { nodes { tasks { totalCount } } } }');
+  await pass(5_000);
+  world.network.fate = () => ({ responseMs: 2_000 });
+  await world.run('ann', mutations.project, { id: 'q' });
+  await pass(1_500);
+  void world.mutate(client, mutations.create, create('u'));
+  const shown = new Set();
+  for (let step = 0; step < 20; step++) {
+    await pass(500);
+    shown.add(`${status.now.state} ${page.now.data.projects.nodes[1].tasks.totalCount}`);
+  }
+  expect([...shown]).toEqual(['connecting 1', 'live 6']);
 });

@@ -125,10 +125,11 @@ export class Engine<Value> {
     this.#sweepAtSize = Math.round(1.5 * (data.recordCount + data.lists.size)) + maxUnused;
   }
 
-  #reportStatus(feeds: readonly Feed<Value>[], { liveLists }: Demand<Value>): void {
+  #reportStatus(feeds: readonly Feed<Value>[], { liveLists, liveRecords }: Demand<Value>): void {
     const error =
       [...feeds, ...liveLists].find((one) => one.error)?.error ??
-      feeds.find(({ stall }) => stall)?.stall;
+      feeds.find(({ stall }) => stall)?.stall ??
+      this.rereads.errorOf(liveRecords);
     const isConnecting = feeds.some(({ hasCaughtUp }) => !hasCaughtUp);
     this.#deps.onStatus(statusOf(error, isConnecting));
   }

@@ -113,6 +113,13 @@ function isRefusal(error: unknown): boolean {
   );
 }
 
+function readAtOf<Value>(follower: Follower<Value>): number {
+  if (!(follower instanceof ListState)) return follower.verifiedAt;
+  const { spec, extras, readAt, neededAt } = follower;
+  // A count keeps its placeholder if a write has overlapped its first read.
+  return spec.isSummary && readAt < neededAt && Object.keys(extras).length === 0 ? 0 : readAt;
+}
+
 /** Plans one feed for each record and selection. */
 function planFeeds<Value>(demand: Demand<Value>): Map<string, Plan<Value>> {
   const plans = new Map<string, Plan<Value>>();
@@ -166,9 +173,7 @@ export class Feed<Value> {
 
   /** Whether the feed is live, and its followers have the changes from before its start. */
   get hasCaughtUp(): boolean {
-    const readAt = (one: Follower<Value>) =>
-      one instanceof ListState ? one.readAt : one.verifiedAt;
-    return this.phase === 'live' && this.followers.every((one) => readAt(one) >= this.#liveAt);
+    return this.phase === 'live' && this.followers.every((one) => readAtOf(one) >= this.#liveAt);
   }
 
   close(): void {

@@ -38,6 +38,8 @@ export class Rereads<Value> {
   /** Cancels the wait of each owner whose last task failed. */
   readonly #waiting = new Map<Owner<Value>, () => void>();
   readonly #failures = new Map<Owner<Value>, number>();
+  /** Why the last read of each record failed. */
+  readonly #errors = new WeakMap<RecordState<Value>, Error>();
   readonly #probe = new Probe(backoff);
   /** The start of the quorum read of each record that is in flight. */
   readonly #verifying = new Map<RecordState<Value>, number>();
@@ -181,6 +183,15 @@ export class Rereads<Value> {
     await Promise.all(batches.map(([collection, batch]) => this.#readRecords(collection, batch)));
   }
 
+  /** Returns the failure that has left one of these records in doubt. */
+  errorOf(records: Iterable<RecordState<Value>>): Error | undefined {
+    for (const record of records) {
+      if (!record.isInDoubt) this.#errors.delete(record);
+      else if (this.#errors.has(record)) return this.#errors.get(record);
+    }
+    return undefined;
+  }
+
   /** Cancels all retries, including those of the reads in flight. */
   clear(): void {
     this.#running.clear();
@@ -202,6 +213,10 @@ export class Rereads<Value> {
     for (const record of records) this.#verifying.set(record, startedAt);
     try {
       await this.#deps.source.readRecords(collection, records);
+      for (const record of records) this.#errors.delete(record);
+    } catch (error) {
+      for (const record of records) this.#errors.set(record, asError(error));
+      throw error;
     } finally {
       for (const record of records)
         if (this.#verifying.get(record) === startedAt) this.#verifying.delete(record);
