@@ -1,6 +1,7 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
+import { Tracker } from '../../src/security/access/feed/tracker.ts';
 import { isolate } from '../feed/live/support.ts';
-import { ada, admin, follow, withAccess } from './support.ts';
+import { ada, admin, bob, follow, withAccess } from './support.ts';
 
 const ofBoard = { index: 'byBoard', equal: ['"b"'] };
 const memberOf = (board) => `auth.sub in get('members', ${board}).users`;
@@ -166,3 +167,24 @@ test('a subscription is stalled while it cannot follow the members', () =>
     await world.sleep(15_000);
     expect(isStalled).toBeUndefined();
   }));
+
+test.each([
+  [['bob'], ['gap']],
+  [['ada', 'bob', 'eve'], []],
+])('members %j during the seed of a second subscription cause %j', (brief, heard) =>
+  withTwelve(async ({ world, here, set }) => {
+    await set('b', ['ada', 'bob']);
+    await world.sleep(2_000);
+    await follow(here, bob, ofBoard);
+    const seed = jest.spyOn(Tracker.prototype, 'seed').mockImplementationOnce(async () => {
+      seed.mockRestore();
+      await set('b', brief);
+      await world.sleep(1_000);
+      return false;
+    });
+    const take = await follow(here, ada, ofBoard);
+    await set('b', ['ada', 'bob']);
+    await world.sleep(2_000);
+    expect(distinct(take())).toEqual(heard);
+  }),
+);

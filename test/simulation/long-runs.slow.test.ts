@@ -29,3 +29,6 @@ test.each([
 ])('%s follows an expiry although it is read at a gateway whose clock is behind', (_, seed) =>
   expectNoViolation('live-pages', seed),
 );
+
+test('a list follows access that reaches a quorum late, or changes while it opens', () =>
+  expectNoViolation('live-pages', 216));

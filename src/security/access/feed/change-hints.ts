@@ -2,8 +2,9 @@ import type { ChangeEvent, Feed } from '../../../data/feed/change-event.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
+import { detached } from '../../../base/runtime/detached.ts';
 import type { Entry } from '../../../data/service/store.ts';
-import { lookupResultOf, type Lookup } from '../lookups/lookup-reader.ts';
+import { lookupResultOf, writeIdsOf, type Lookup } from '../lookups/lookup-reader.ts';
 import { StoreError } from '../../../base/errors.ts';
 
 /** How often a lookup is reread if the keyspace's feed is unavailable, and as a backstop if it is live. */
@@ -14,6 +15,16 @@ const retentionMs = 10_000;
 const resubscribeMs = 5_000;
 /** Bounds the values that wait for the next poll. */
 const maxStateChars = 1_048_576;
+/** The number of polls whose states are kept for the views that are still opening. */
+const keptPolls = 5;
+
+/** The latest state of a key that the feed has reported. */
+interface Report {
+  readonly atMs: number;
+  readonly writeIds: string;
+  /** When a lookup last lacked this state. */
+  missedAtMs: number;
+}
 
 /** The states that a key has had between two polls. Undefined stands for states that are not known. */
 export type StatesOf = (key: string) => readonly LookupResult[] | undefined;
@@ -30,10 +41,11 @@ export class ChangeHints {
   isStalled = false;
   readonly #clock: Clock;
   readonly #subscribe: () => ReturnType<Feed['subscribe']>;
-  /** When each key was last reported. Oldest first. */
-  readonly #changes = new Map<string, number>();
+  /** Oldest first. */
+  readonly #changes = new Map<string, Report>();
   /** Null for a key whose states did not fit. */
   #states = new Map<string, LookupResult[] | null>();
+  #taken: readonly StatesOf[] = [];
   #stateChars = 0;
   #hasLostStates = false;
   #events: AsyncIterableIterator<ChangeEvent> | undefined;
@@ -56,25 +68,42 @@ export class ChangeHints {
   /** Subscribes again if necessary, and discards old changes. Call it periodically. */
   maintain(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [key, atMs] of this.#changes) {
+    for (const [key, { atMs, missedAtMs }] of this.#changes) {
       if (nowMs - atMs < retentionMs) break;
-      this.#changes.delete(key);
+      if (nowMs - missedAtMs >= retentionMs) this.#changes.delete(key);
     }
     // The changes since the last reread were not reported.
     if (nowMs >= this.#retryAtMs) void this.#follow(() => (this.#hasLostStates ||= this.isLive));
   }
 
-  /** Returns true if the feed is live, but started after the lookup was read. */
-  startedAfter({ readMs }: Lookup): boolean {
-    return this.isLive && readMs < this.#completeSinceMs;
+  /** Returns true if the feed is live, but the key may have a state that it will not report, and that the lookup lacks. */
+  isAheadOf(lookup: Lookup): boolean {
+    return this.isLive && (lookup.readMs < this.#completeSinceMs || this.#lacksReport(lookup));
   }
 
-  shouldReread({ key, readMs, expiresAtMs }: Lookup): boolean {
+  /** Returns the states that recent polls have taken, unless the lookup has the latest one. */
+  statesMissedBy(lookup: Lookup): readonly LookupResult[] {
+    if (!this.#lacksReport(lookup)) return [];
+    return this.#taken.flatMap((statesOf) => statesOf(lookup.key) ?? []);
+  }
+
+  shouldReread(lookup: Lookup): boolean {
+    const { key, readMs, expiresAtMs } = lookup;
     const ageMs = this.#clock.monotonicMs() - readMs;
     if (readMs < this.#completeSinceMs) return ageMs > rereadMs.withoutFeed;
-    const changedAtMs = this.#changes.get(key) ?? -Infinity;
+    const changedAtMs = this.#changes.get(key)?.atMs ?? -Infinity;
     const hasExpired = expiresAtMs <= this.#clock.nowMs();
-    return readMs < changedAtMs + replicationMs || hasExpired || ageMs > rereadMs.withFeed;
+    const maxAgeMs = this.#lacksReport(lookup) ? rereadMs.withoutFeed : rereadMs.withFeed;
+    return readMs < changedAtMs + replicationMs || hasExpired || ageMs > maxAgeMs;
+  }
+
+  /** A write can stay on one replica for long, and the feed does not report it again when it reaches a quorum. */
+  #lacksReport({ key, writeIds }: Lookup): boolean {
+    const report = this.#changes.get(key);
+    if (!report || report.atMs < this.#completeSinceMs || report.writeIds === writeIds)
+      return false;
+    report.missedAtMs = this.#clock.monotonicMs();
+    return true;
   }
 
   /** Returns whether any key of the keyspace may have changed since that time. */
@@ -88,7 +117,10 @@ export class ChangeHints {
     this.#states = new Map();
     this.#stateChars = 0;
     this.#hasLostStates = false;
-    return (key) => (hasLost || states.get(key) === null ? undefined : (states.get(key) ?? []));
+    const statesOf: StatesOf = (key) =>
+      hasLost || states.get(key) === null ? undefined : (states.get(key) ?? []);
+    this.#taken = [...this.#taken, statesOf].slice(-keptPolls);
+    return statesOf;
   }
 
   close(): void {
@@ -124,7 +156,8 @@ export class ChangeHints {
     const { key } = event.entry;
     this.#keepState(event.entry);
     this.#changes.delete(key);
-    this.#changes.set(key, nowMs);
+    const writeIds = detached(writeIdsOf(event.entry));
+    this.#changes.set(key, { atMs: nowMs, writeIds, missedAtMs: nowMs });
     this.#lastChangeMs = nowMs;
   }
 

@@ -87,10 +87,10 @@ class KeyspacePoll {
     if (!this.watchers.has(watcher)) return;
     view.isFeedDown = this.#isFeedDown;
     await Promise.all(feeds.byId.values().map((feed) => this.#hintsOf(feed).started));
-    // No feed reports a state from before its start, which the client could still read.
-    const earlier = [...request.lookups.values()].filter((lookup) =>
-      this.#hints.get(feeds.of(lookup).id)?.startedAfter(lookup),
-    );
+    // The client could still read a state from before the feed's start, or from before the view's first poll.
+    const hintsOf = (lookup: Lookup) => this.#hints.get(feeds.of(lookup).id);
+    view.compareStates((lookup) => hintsOf(lookup)?.statesMissedBy(lookup) ?? []);
+    const earlier = [...request.lookups.values()].filter((one) => hintsOf(one)?.isAheadOf(one));
     if (earlier.length === 0) return;
     const { tenant } = this.#keyspace;
     const reads = await this.#deps.lookupReader.read(tenant, earlier).catch(ignoreUnavailable);

@@ -216,18 +216,22 @@ export class LookupReader {
 }
 
 function toLookup(entry: Entry, readMs: number): Lookup {
-  const { keyspace, key, cell, live } = entry;
+  const { keyspace, key, live } = entry;
   return {
     keyspace: keyspace.name,
     key,
     result: lookupResultOf(entry),
     shapeText: shapeTextOf(keyspace),
-    writeIds: unreplacedVersions(cell)
-      .map(({ writeId }) => writeId)
-      .join(),
+    writeIds: writeIdsOf(entry),
     readMs,
     expiresAtMs: Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs)),
   };
+}
+
+export function writeIdsOf({ cell }: Entry): string {
+  return unreplacedVersions(cell)
+    .map(({ writeId }) => writeId)
+    .join();
 }
 
 export function lookupResultOf(entry: Entry): LookupResult {
