@@ -397,7 +397,7 @@ function matchOr(match: Match, otherwise: Values | null): Values | null {
 
 /** Returns the values with which a gateway has counted a named record, or null if it has not. */
 function reportOn(id: string, fields: SummaryResponse['fields']): Values | null {
-  const reports = fields.flatMap(({ included }) => included.get(id) ?? []);
+  const reports = fields.map(({ included }) => included.get(id)).filter((one) => !!one);
   return reports[0] ? reports.reduce((a, b) => ({ ...a, ...b })) : null;
 }
 
