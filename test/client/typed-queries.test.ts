@@ -355,19 +355,20 @@ describe('a count beside its list', () => {
     expect(describeList(page.now.data)).toBe('8 cdefwxyz');
   });
 
-  test('is read again for the rows that enter if more pages follow', async () => {
+  test('is at least the number of loaded rows if more pages follow', async () => {
     const page = await open(text, { first: 1 });
     await finish(
       page.now.fetchMore({ variables: { after: page.now.data.list.pageInfo.endCursor } }),
     );
     await pass(5_000);
+    world.network.fate = (request) => (isCount(request) ? { status: 502 } : {});
     const seen = [];
     for (const id of '1234') {
       await add(id, 99);
-      await pass(1_100);
+      await pass(100);
       seen.push(describeList(page.now.data));
     }
-    expect(seen).toEqual(['5 1cd', '6 12cd', '7 123cd', '8 1234cd']);
+    expect(seen).toEqual(['4 1cd', '4 12cd', '5 123cd', '6 1234cd']);
   });
 
   test('has the rows read again if it is ahead of their feed', async () => {

@@ -49,6 +49,8 @@ class State {
   readonly edited = new Set<ModelRecord>();
   /** All matches, as a complete list last had them while it was current. */
   allRows: readonly Row[] | undefined;
+  /** The same for the longest incomplete list. It is the count's minimum. */
+  someRows: readonly Row[] = [];
   isPublished = false;
 }
 
@@ -246,7 +248,7 @@ export class Summaries {
     [state.readAt, state.receivedAt, state.strength] = [read.startedAt, data.tick(), read.strength];
     state.basis = read.basis;
     state.edited.clear();
-    state.allRows = undefined;
+    [state.allRows, state.someRows] = [undefined, []];
     // A count that an event has overtaken is read again anyway.
     if (count !== undefined && list.outdatedAt < read.startedAt)
       for (const one of this.#listsBeside(list))
@@ -265,10 +267,13 @@ export class Summaries {
         this.#reread(summary);
       state.edited.add(record);
     }
-    for (const list of this.#listsBeside(summary)) {
+    const sizeOf = (list: ModelList) => data.confirmedRows(list).length;
+    for (const list of this.#listsBeside(summary).sort((a, b) => sizeOf(a) - sizeOf(b))) {
       for (const record of this.#rowsOf(list)) this.#addToBasis(summary, record);
-      if (this.#hasAllRows(list) && list.readAt >= Math.max(list.liveAt, list.staleAt))
-        state.allRows = data.confirmedRows(list);
+      if (list.readAt < Math.max(list.liveAt, list.staleAt)) continue;
+      if (this.#hasAllRows(list)) state.allRows = data.confirmedRows(list);
+      // Between gaps, records enter one at a time, so the count has passed through the number of these rows.
+      else if (summary.readAt >= summary.liveAt) state.someRows = data.confirmedRows(list);
     }
   }
 
@@ -310,18 +315,18 @@ export class Summaries {
 
   /** Other users' changes wait for a read. Applying only those of the loaded rows would give a result that was never true. */
   #withEdits(list: ModelList, matchOf: MatchOf): Values {
-    const { edited, allRows } = this.#stateOf(list);
+    const { edited, allRows, someRows } = this.#stateOf(list);
     const values = this.#changed(list, edited, matchOf);
     const count = values['totalCount'];
     if (typeof count !== 'number') return values;
-    if (!allRows || list.deniedAt > 0) return { ...values, totalCount: Math.max(0, count) };
-    const ids = new Set(allRows.map(({ id }) => id));
+    if (list.deniedAt > 0) return { ...values, totalCount: Math.max(0, count) };
+    const ids = new Set((allRows ?? someRows).map(({ id }) => id));
     for (const record of edited) {
       const match = matchOf(record);
       if (match) ids.add(record.id);
       else if (match === null) ids.delete(record.id);
     }
-    return { ...values, totalCount: ids.size };
+    return { ...values, totalCount: allRows ? ids.size : Math.max(count, ids.size) };
   }
 
   /** Returns the live lists that have loaded rows of a live summary's selection, at its level. */
