@@ -89,7 +89,7 @@ describe('the catalog', () => {
     const { store } = cluster.here;
     await cluster.create();
     const { indexes, indexVersion } = await cluster.record();
-    // Setting `listsExpiring` takes a version of its own.
+    // Setting `listsExpiring` takes another version.
     expect(indexes[0].id).toBe((indexVersion - 1).toString(36));
     const updated = await cluster.run(store.updateKeyspace(me, 'tasks', { maxSiblings: 5 }));
     expect(updated).toMatchObject({ indexes, indexVersion });
