@@ -70,3 +70,46 @@ test('a view that is too large to track gets a gap every ten seconds', () =>
     await world.sleep(25_000);
     expect(take()).toEqual(['gap', 'gap']);
   }));
+
+const during = (start) =>
+  `now >= timestamp(${start}) && now < timestamp(${start}) + duration('5ms')`;
+const ofStatus = { index: 'byStatus', equal: ['"open"'] };
+const slots = "[0, 1, 2, 3, 4].exists(n, now == timestamp(value.at) + duration(string(n) + 'ms')";
+
+/** Returns what Bob hears before the time `at` of a post and its status, soon after it, and in the next five minutes. */
+async function heardAround(when, args) {
+  const heard = [];
+  const body = async ({ world, here }) => {
+    await here.index('byStatus', ['/status']);
+    const at = new Date(world.gateways[0].assembled.deps.clock.nowMs() + 8_000).toISOString();
+    await here.put(admin, 'open', { at }, { keyspace: 'members' });
+    await here.put(admin, 'post', { at, status: 'open' });
+    const take = await follow(here, bob, args);
+    for (const ms of [7_000, 13_000, 310_000]) {
+      await world.sleep(ms);
+      heard.push([...new Set(take())].join());
+    }
+  };
+  await withAccess(body, { rules: [{ keys: '**', allow: ['READ'], when }], conflicts: 'MERGE' });
+  return heard;
+}
+
+test.each([
+  ['hides a key', `!(${during("get('members', 'open').at")})`, { key: 'post' }],
+  ['hides a range', `!(${during("get('members', 'open').at")})`, {}],
+  ['hides a query', `!(${during("get('members', value.status).at")})`, ofStatus],
+  ['reveals a row', during('value.at'), ofStatus],
+  ['reveals a row after many near misses', `${slots} && n == 4)`, {}],
+])('time that %s for an instant causes gaps only then', async (_, when, args) => {
+  expect(await heardAround(when, args)).toEqual(['', 'gap', '']);
+});
+
+test.each([
+  ['string(now).startsWith(value.at)', 'gap'],
+  ['now.getSeconds() == value.second', 'gap'],
+  ['(now - timestamp(value.at)).getSeconds() % 2 == 0', 'gap'],
+  ['(now - timestamp(value.at)).getSeconds() < 60', ''],
+  ['now.getHours() in value.hours', ''],
+])('under %s, an empty query hears "%s"', async (when, heard) => {
+  expect(await heardAround(when, { ...ofStatus, equal: ['"none"'] })).toEqual(['', heard, heard]);
+});

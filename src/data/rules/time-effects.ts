@@ -10,7 +10,7 @@ import type { CompiledRule, RuleSet } from './compile.ts';
 import { parseCondition } from './condition.ts';
 import { decide, valuesOf, type Access } from './decide.ts';
 import { matchPattern } from './pattern.ts';
-import { maxLoopItems, Scope, type Requester } from './scope.ts';
+import { maxLoopItems, Scope, type Requester, type Variables } from './scope.ts';
 import { calleeOf, childrenOf, loopOf, nodesOf, type Loop } from './syntax.ts';
 
 export interface TimedChange {
@@ -25,6 +25,9 @@ export interface TimedRequester extends Requester {
   readonly peek: Requester['lookup'];
 }
 
+/** A rule with the variables that it was evaluated on. */
+export type RuleUse = readonly [CompiledRule, Variables];
+
 /** A state that never returns once it has ended, and a guess at how long it lasts. */
 type Reading = readonly [state: Value, remainingMs: number];
 
@@ -33,12 +36,14 @@ interface Probe {
   readonly read: Program<Reading>;
   /** Set inside a loop, where each item has its own state. */
   readonly items: Program | undefined;
+  /** True if its state may change every second. */
+  readonly isFast: boolean;
 }
 
 const never: TimedChange = { atMs: Infinity, isCertain: true };
 /** About two years, which no subscription lasts. */
 const horizonMs = 2 ** 36;
-const maxSteps = 8;
+export const maxSteps = 8;
 
 /** Returns the next time at which the access gets another verdict, if its other inputs stay the same. */
 export function nextChange(rules: RuleSet, requester: TimedRequester, access: Access): TimedChange {
@@ -48,26 +53,42 @@ export function nextChange(rules: RuleSet, requester: TimedRequester, access: Ac
   let atMs = Math.floor(requester.nowMs);
   const first = verdictAt(atMs);
   const endMs = atMs + horizonMs;
+  const uses = usesOf(rules, access);
   for (let step = 0; step < maxSteps; step++) {
     const current = { ...peeking, nowMs: atMs };
-    atMs = rules.reduce((untilMs, rule) => stableUntil(rule, current, access, untilMs), endMs);
+    atMs = stableUntil(uses, current, endMs);
     if (atMs === endMs) return never;
     if (verdictAt(atMs) !== first) return { atMs, isCertain: true };
   }
   return { atMs, isCertain: false };
 }
 
-/** Returns the first time at which a probe of the rule changes its state, or `endMs` if that is earlier. */
-function stableUntil(rule: CompiledRule, requester: Requester, access: Access, endMs: number) {
+/** Returns true if the rule's verdict may change at too many moments to try them all. */
+export function changesOften(rule: CompiledRule): boolean {
+  return probesOf(rule).some(({ isFast }) => isFast);
+}
+
+function usesOf(rules: RuleSet, access: Access): readonly RuleUse[] {
   const { key, operation } = access;
-  const { condition } = rule;
-  const captures = rule.allow.includes(operation) && matchPattern(rule.pattern, key);
-  if (!captures || !condition) return endMs;
+  return rules.flatMap((rule) => {
+    const captures = rule.allow.includes(operation) && matchPattern(rule.pattern, key);
+    if (!captures) return [];
+    return valuesOf(access).map((value): RuleUse => [
+      rule,
+      { key, captures, value, newValue: null },
+    ]);
+  });
+}
+
+/** Returns the first time at which a probe of a rule changes its state, or `endMs` if that is earlier. */
+export function stableUntil(uses: readonly RuleUse[], requester: Requester, endMs: number): number {
   let untilMs = endMs;
-  for (const value of valuesOf(access)) {
+  for (const [rule, variables] of uses) {
+    const { condition } = rule;
+    if (!condition) continue;
     const run = <Result>(program: Program<Result>, nowMs: number, item: Value) => {
       const scope = new Scope({ ...requester, nowMs });
-      scope.enter({ key, captures, value, newValue: null }, condition);
+      scope.enter(variables, condition);
       try {
         return program(scope, item);
       } catch {
@@ -122,7 +143,15 @@ function probesIn(node: ASTNode, loop?: Loop): readonly Probe[] {
     ...fields.reverse().map((one) => periodOf(calleeOf(one), childrenOf(one).map(compile))),
     isComparison ? orderOf(children.map(compile)) : resultOf(compile(node)),
   ];
-  return reads.map((read) => ({ read, items: loop && toProgram(loop.items) }));
+  const fine = fields.filter((one) => (periodsMs[calleeOf(one)] ?? dayMs) <= 1_000);
+  const isFast = isComparison ? !fine.every(isOfDuration) : fine.length > 0 || fields.length === 0;
+  return reads.map((read) => ({ read, items: loop && toProgram(loop.items), isFast }));
+}
+
+/** Recognizes a field of the difference of two times, which does not wrap around. */
+function isOfDuration(field: ASTNode): boolean {
+  const hasDuration = nodesOf(field).some((one) => calleeOf(one) === 'duration');
+  return childrenOf(field)[0]?.op === '-' && !hasDuration;
 }
 
 const monotonicCalls = new Set(['+', '-', '*', '-_', 'int', 'double', 'timestamp']);

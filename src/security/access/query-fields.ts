@@ -12,7 +12,7 @@ import { JsonInput } from '../../data/rules/json-input.ts';
 import type { FindArguments } from '../../data/service/indexes/index-api.ts';
 import { findIndex } from '../../data/service/indexes/index-lookup.ts';
 import type { Entry } from '../../data/service/store.ts';
-import { allowsEveryKey, planScan } from './scan-plan.ts';
+import { allowsEveryKey, planScan, type Planner } from './scan-plan.ts';
 import type { UserRequest } from './user-request.ts';
 
 type Scalar = string | number | boolean | null;
@@ -27,12 +27,17 @@ interface QueryField {
 /** The fields that an index query fixes with `equal`, as far as rules cannot distinguish its matches by them. */
 export class QueryFields {
   readonly #request: UserRequest;
+  readonly #planner: Planner;
   readonly #index: string;
   readonly #fields: readonly QueryField[];
   /** The fields whose value is the index's default, so that a match can also lack them. */
   readonly #implied = new Set<QueryField>();
 
-  constructor(request: UserRequest, { index, equal = [] }: FindArguments) {
+  constructor(
+    request: UserRequest,
+    { index, equal = [] }: FindArguments,
+    planner: Planner = request,
+  ) {
     const definition = findIndex(request.keyspace, index);
     const fields = equal.flatMap((text, at) => {
       // Rules compare the stored spelling, which any other collation leaves open.
@@ -42,6 +47,7 @@ export class QueryFields {
       return field ?? [];
     });
     this.#request = request;
+    this.#planner = planner;
     this.#index = index;
     // A value that is not an object matches null in every field.
     this.#fields = fields.some(({ value }) => value !== null) ? fields : [];
@@ -70,7 +76,7 @@ export class QueryFields {
   }
 
   #decideWith(fixed: readonly QueryField[], stored: readonly QueryField[]): RuleVerdict {
-    const request = this.#request;
+    const { rules } = this.#request;
     const members = stored.map(({ name, value, isList }) => [name, isList ? [value] : value]);
     const namesOf = (ofLists: boolean): readonly string[] =>
       fixed.filter(({ isList }) => isList === ofLists).map(({ name }) => name);
@@ -79,7 +85,7 @@ export class QueryFields {
       knownFields: namesOf(false),
       partialLists: namesOf(true),
     };
-    const candidates = planScan(request.rules, request, { operation: 'READ', bounds: {}, known });
+    const candidates = planScan(rules, this.#planner, { operation: 'READ', bounds: {}, known });
     if (allowsEveryKey(candidates)) return 'ALLOW';
     return candidates.length === 0 ? 'DENY' : 'UNDECIDED';
   }

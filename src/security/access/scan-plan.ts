@@ -5,6 +5,7 @@ import { evaluateRule } from '../../data/rules/decide.ts';
 import { matchPattern, type Captures } from '../../data/rules/pattern.ts';
 import type { Claims, Operation } from '../../data/rules/rule.ts';
 import { Scope, type Requester, type Variables } from '../../data/rules/scope.ts';
+import type { RuleUse } from '../../data/rules/time-effects.ts';
 
 /** A rule that may allow some keys of a range. */
 export interface Candidate {
@@ -13,6 +14,11 @@ export interface Candidate {
   readonly bounds: KeyBounds;
   /** True if the rule allows every key within `bounds` that its pattern matches. */
   readonly isDecided: boolean;
+}
+
+export interface Planner extends Requester {
+  /** If set, it collects the evaluations that a plan depends on. */
+  readonly uses?: RuleUse[];
 }
 
 interface PlannedScan {
@@ -32,7 +38,7 @@ const maxKeyBytes = 1_024;
  */
 export function planScan(
   rules: RuleSet,
-  requester: Requester,
+  requester: Planner,
   { operation, bounds, known }: PlannedScan,
 ): readonly Candidate[] {
   return rules.flatMap((rule) => {
@@ -40,6 +46,7 @@ export function planScan(
     if (!fixed) return [];
     const { key, captures } = fixed;
     const variables = { key, captures, value: undefined, newValue: null, ...known };
+    requester.uses?.push([rule, variables]);
     const { verdict } = evaluateRule(rule, new Scope(requester), variables);
     return verdict === 'DENY' ? [] : { rule, bounds: fixed.bounds, isDecided: verdict === 'ALLOW' };
   });

@@ -1,7 +1,13 @@
 import { detached } from '../../../base/runtime/detached.ts';
 import { newestTimeUs } from '../../../data/feed/dedup/newest.ts';
-import { nextChange, type TimedChange } from '../../../data/rules/time-effects.ts';
+import {
+  maxSteps,
+  nextChange,
+  stableUntil,
+  type TimedChange,
+} from '../../../data/rules/time-effects.ts';
 import type { Entry } from '../../../data/service/store.ts';
+import type { Planner } from '../scan-plan.ts';
 import type { UserRequest } from '../user-request.ts';
 
 /** The first change replaces the view, so later ones matter only if writes cancel all before them. */
@@ -19,13 +25,15 @@ interface Forecast extends TimedChange {
 /** The next times at which the rules reveal or hide a key of a view, without any write. Times are wall times. */
 export class Timetable {
   readonly #request: UserRequest;
+  readonly #hasRegularGaps: boolean;
   readonly #startMs: number;
   #changes = new Map<string, number>();
   /** Changes from this time on may be missing. */
   #endMs = Infinity;
   #wasDue = false;
 
-  constructor(request: UserRequest) {
+  constructor(request: UserRequest, hasRegularGaps: boolean) {
+    this.#hasRegularGaps = hasRegularGaps;
     this.#request = request;
     this.#startMs = request.nowMs - clockSkewMs;
   }
@@ -41,11 +49,8 @@ export class Timetable {
   /** Returns the entry's first change after `sinceMs`. Call it inside `settle`. */
   forecast(entry: Entry, sinceMs: number): Forecast {
     const request = this.#request;
-    const { rules, claims, recordType, lookups } = request;
-    const [lookup, peek] = [lookups.get.bind(lookups), lookups.peek.bind(lookups)];
     const access = { operation: 'READ', key: entry.key, values: request.valuesOf(entry) } as const;
-    const after = (nowMs: number) =>
-      nextChange(rules, { claims, recordType, nowMs, lookup, peek }, access);
+    const after = (nowMs: number) => nextChange(request.rules, requesterAt(request, nowMs), access);
     const writtenMs = newestTimeUs(entry.cell) / 1_000;
     const first = after(Math.min(sinceMs, Math.max(this.#startMs, writtenMs)));
     if (first.atMs > sinceMs) return { ...first, hasChanged: false };
@@ -58,11 +63,33 @@ export class Timetable {
     this.#wasDue ||= (this.#changes.get(key) ?? Infinity) <= nowMs;
     this.#changes.delete(key);
     if (!change || change.atMs >= this.#endMs) return;
-    if (change.isCertain) this.#changes.set(detached(key), change.atMs);
+    // Between the end of the search and the next check, the verdict could change and change back.
+    const needsGap = !this.#hasRegularGaps && change.atMs < nowMs + recheckMs;
+    if (change.isCertain || needsGap) this.#changes.set(detached(key), change.atMs);
     else this.#endMs = Math.min(this.#endMs, Math.max(change.atMs, nowMs + recheckMs));
     if (this.#changes.size < 2 * maxKeys) return;
     const sorted = [...this.#changes].sort(([, a], [, b]) => a - b);
     this.#changes = new Map(sorted.slice(0, maxKeys));
     this.#endMs = Math.min(this.#endMs, sorted[maxKeys]?.[1] ?? Infinity);
   }
+}
+
+/** Returns true only if a test of the user's plan passes at every moment from one wall time to another. */
+export function holdsThroughout(
+  request: UserRequest,
+  [fromMs, toMs]: readonly [number, number],
+  test: (planner: Planner) => boolean,
+): boolean {
+  let atMs = Math.floor(fromMs);
+  for (let step = 0; step < maxSteps && atMs <= toMs; step++) {
+    const planner = { ...requesterAt(request, atMs), uses: [] };
+    if (!test(planner)) return false;
+    atMs = stableUntil(planner.uses, { ...planner, lookup: planner.peek }, Math.floor(toMs) + 1);
+  }
+  return atMs > toMs;
+}
+
+function requesterAt({ claims, recordType, lookups }: UserRequest, nowMs: number) {
+  const [lookup, peek] = [lookups.get.bind(lookups), lookups.peek.bind(lookups)];
+  return { claims, recordType, nowMs, lookup, peek };
 }

@@ -300,6 +300,7 @@ export class ViewSubscription {
     // A seed without a gap would lose the keys whose departures are still in the source's queue.
     const keepsKeys = reason === undefined && view.isUniform && view.continues(old);
     const hasSameKeys = keepsKeys || (await this.#tracker.seed(view));
+    old.compareTimes();
     const isSame = view.continues(old) && (view.isUniform || hasSameKeys || !old.isOutdated);
     this.#setView(view);
     this.#requestTimeGaps(old);

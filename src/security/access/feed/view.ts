@@ -7,17 +7,18 @@ import { evictedError, type FeedMemory, type Holding } from '../../../data/feed/
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { hasSameEffect } from '../../../data/rules/lookup-effects.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
+import { changesOften } from '../../../data/rules/time-effects.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
 import type { Entry } from '../../../data/service/store.ts';
 import { heapBytesOf, LookupMemory } from '../lookups/lookup-memory.ts';
 import { lookupId, type Lookup } from '../lookups/lookup-reader.ts';
 import { byId } from '../lookups/lookups.ts';
 import { ruleSetOf, shapeTextOf } from '../rule-sets.ts';
-import { allowsEveryKey, planScan, rangesOf, type Candidate } from '../scan-plan.ts';
+import { allowsEveryKey, planScan, rangesOf, type Candidate, type Planner } from '../scan-plan.ts';
 import type { UserRequest } from '../user-request.ts';
 import { withVisibleMembers } from '../visible-members.ts';
 import { LookupFeeds, type LookupFeed } from './lookup-feeds.ts';
-import { Timetable } from './timetable.ts';
+import { holdsThroughout, Timetable } from './timetable.ts';
 import type { SeedScan, Watched } from './watched.ts';
 
 /** A change of a key, with its state unless it has only left an index selection. */
@@ -59,6 +60,9 @@ export class View {
   /** Set if the time can change the verdict on single rows. */
   timetable: Timetable | undefined;
   readonly #readsTime: boolean;
+  readonly #changesOften: boolean;
+  /** The plan has held until this wall time. */
+  #checkedMs: number;
   readonly #looksUp: boolean;
   readonly #maxLookupBytes: number;
   readonly #holding: Holding | undefined;
@@ -99,7 +103,8 @@ export class View {
       view.close();
       throw error;
     });
-    if (view.#readsTime && !view.isUniform) view.timetable = new Timetable(request);
+    if (view.#readsTime && !view.isUniform)
+      view.timetable = new Timetable(request, view.#changesOften);
     return view;
   }
 
@@ -122,6 +127,8 @@ export class View {
     this.candidates = candidates;
     const rules = request.rules.filter(({ allow }) => allow.includes('READ'));
     this.#readsTime = rules.some(({ condition }) => condition?.variables.has('now'));
+    this.#changesOften = this.#readsTime && rules.some(changesOften);
+    this.#checkedMs = request.nowMs;
     this.#looksUp = rules.some(({ condition }) => !!condition?.lookups.length);
     this.#planBytes = request.lookups.bytes;
     const memory = new LookupMemory(request.deps.openWorkspace, request.caller);
@@ -160,12 +167,9 @@ export class View {
     return this.isDecided || (this.#matches.isFollowed && this.#matches.verdict === 'ALLOW');
   }
 
-  /**
-   * True if the user can read under access that the view never sees: between two checks of the time, or through a lookup
-   * that changes before the first row that needs it arrives.
-   */
+  /** True if the user can read through a lookup that changes before the first row that needs it reaches the view. */
   get mayMissAccess(): boolean {
-    return this.#readsTime || (this.#looksUp && !this.isUniform);
+    return this.#looksUp && !this.isUniform;
   }
 
   /** True if a lookup or the time may reveal rows that the view has yet to see. */
@@ -173,8 +177,9 @@ export class View {
     return !this.isUniform && !this.#isScanned && (this.#looksUp || this.#readsTime);
   }
 
-  /** True if the time may change the verdict on rows that the timetable lacks. */
+  /** True if the time may change a verdict at a moment that the view does not know. */
   get hasUntrackedTimes(): boolean {
+    if (this.#changesOften) return true;
     return this.#untrackedRules().some(({ rule }) => rule.condition?.variables.has('now'));
   }
 
@@ -279,8 +284,18 @@ export class View {
       shapeTextOf(keyspace) === shapeTextOf(request.keyspace) &&
       (reads.size === 0 || request.lookups.confirm(reads, this.#hasSameEffect));
     if (!isSame || (this.timetable?.hasEnded && !this.timetable.isDue)) this.#isOutdated = true;
-    if (this.#readsTime && !this.#hasSamePlan()) this.#isInterrupted = true;
+    this.compareTimes();
     if (reads.size > 0) this.#charge();
+  }
+
+  /** Interrupts the view if the time has changed its plan since the last call, however briefly. */
+  compareTimes(): void {
+    if (!this.#readsTime) return;
+    const { nowMs } = this.request;
+    const fromMs = this.#changesOften ? nowMs : Math.min(this.#checkedMs, nowMs);
+    this.#checkedMs = nowMs;
+    if (!holdsThroughout(this.request, [fromMs, nowMs], (planner) => this.#hasSamePlan(planner)))
+      this.#isInterrupted = true;
   }
 
   /** Interrupts the view if a lookup has had a state that matters to this user, or one that is not known. */
@@ -353,11 +368,11 @@ export class View {
     return this.#isPartial ? this.candidates.filter(({ isDecided }) => !isDecided) : [];
   }
 
-  #hasSamePlan(): boolean {
+  #hasSamePlan(planner?: Planner): boolean {
     const { request, watched } = this;
     const { verdict, isFollowed } = this.#matches;
-    if (isFollowed && watched.decideMatches?.(request) !== verdict) return false;
-    return idOf(planView(request, watched)) === this.id;
+    if (isFollowed && watched.decideMatches?.(request, planner) !== verdict) return false;
+    return idOf(planView(request, watched, planner)) === this.id;
   }
 
   /** Tries to decide all matches of a query together, and then to follow only the keys that this looks up. */
@@ -429,9 +444,13 @@ export class View {
   }
 }
 
-function planView(request: UserRequest, watched: Watched): readonly Candidate[] {
+function planView(
+  request: UserRequest,
+  watched: Watched,
+  planner: Planner = request,
+): readonly Candidate[] {
   return watched.bounds.flatMap((bounds) =>
-    planScan(request.rules, request, { operation: 'READ', bounds }),
+    planScan(request.rules, planner, { operation: 'READ', bounds }),
   );
 }
 

@@ -7,7 +7,7 @@ import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import type { ConsistencyOptions, RequestArguments } from '../../../data/service/store.ts';
 import { QueryFields } from '../query-fields.ts';
 import { hasRangesByClaims, ownIndexRanges } from '../readable-records.ts';
-import { intersectBounds, rangesOf, type Candidate } from '../scan-plan.ts';
+import { intersectBounds, rangesOf, type Candidate, type Planner } from '../scan-plan.ts';
 import { scanIndex, scanRanges } from '../scan-ranges.ts';
 import { randomScale } from '../store/index-scan-limit.ts';
 import { minFilteredBatchSize } from '../store/visible-page.ts';
@@ -33,7 +33,7 @@ export interface Watched {
   /** Reads the selected rows below the rules. They are in key order, except in an index. */
   readRows(request: UserRequest, options: ReadOptions): Rows;
   /** Returns the verdict on all matches of a query, from the fields that it fixes. Call it inside `settle`. */
-  decideMatches?(request: UserRequest): RuleVerdict;
+  decideMatches?(request: UserRequest, planner?: Planner): RuleVerdict;
 }
 
 /** One way to read the rows of a view. */
@@ -60,7 +60,7 @@ export function parseWatched(keyspace: Keyspace, args: ChangesArguments): Watche
       kind: 'index',
       keys: [],
       bounds: [{}],
-      decideMatches: (request) => decideMatches(request, queries),
+      decideMatches: (request, planner) => decideMatches(request, queries, planner),
       readRows: (request, options) => readIndex(request, queries, options),
     };
   }
@@ -129,8 +129,10 @@ function needsRows({ isDecided, rule: { condition } }: Candidate): boolean {
 type Queries = readonly RequestArguments<'find'>[];
 
 /** A departure has no value that the rules could check. */
-function decideMatches(request: UserRequest, queries: Queries): RuleVerdict {
-  const verdicts = queries.map((query) => new QueryFields(request, query).decideUnchecked());
+function decideMatches(request: UserRequest, queries: Queries, planner?: Planner): RuleVerdict {
+  const verdicts = queries.map((query) =>
+    new QueryFields(request, query, planner).decideUnchecked(),
+  );
   if (verdicts.every((one) => one === 'DENY')) return 'DENY';
   return verdicts.every((one) => one === 'ALLOW') && !hasSiblings(request) ? 'ALLOW' : 'UNDECIDED';
 }
