@@ -73,7 +73,10 @@ async function repliesTo(
       ...{ clock: here.assembled.deps.clock, budget, quotaOf: () => ({}) },
       queryLimits: { scannedRecords: 50_000, pageBytes },
     });
-    const changes = { admission, schemas: { getFresh: () => pushed } };
+    const changes = {
+      admission,
+      schemas: { getFresh: () => pushed, cachedVersion: () => undefined },
+    };
     const { services } = servicesOf(world.gateways[0], changes);
     const { run } = clientOf(createModelSchema(baseSchema, pushed.compiled), services);
     for (const request of asked) {

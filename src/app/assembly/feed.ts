@@ -9,6 +9,7 @@ import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import type { Connections } from './connections.ts';
+import { openSchemas } from './schemas.ts';
 import type { AssembledStore } from './store.ts';
 
 export interface AssembledFeed {
@@ -17,8 +18,9 @@ export interface AssembledFeed {
   close(): Promise<void>;
 }
 
-/** Returns what the feed needs to know about placement. */
-export function feedTopology({ cluster, topology, directory, deps }: AssembledStore) {
+/** Returns what the feed needs to know about placement, and other metadata. */
+export function feedTopology(assembled: AssembledStore) {
+  const { cluster, topology, directory, deps } = assembled;
   return {
     epoch: () => cluster.topology.epoch,
     onAdopted: (listener) => cluster.onAdopted(listener),
@@ -31,6 +33,7 @@ export function feedTopology({ cluster, topology, directory, deps }: AssembledSt
       const found = await directory.reload(tenant, name, deps.clock.monotonicMs() + timeoutMs);
       return found?.storageName === storageName;
     },
+    pollSchemaVersion: (tenant, last) => openSchemas(assembled).pollVersion(tenant, last),
     isClearing: () => cluster.topology.move?.stage === 'NEW',
     isMoving: (keyspace, key) => isKeyMoving(cluster.topology, keyspace, key),
     placementOf: (keyspace) => cluster.servingPlacement(keyspace),

@@ -77,6 +77,8 @@ export interface ChangesArguments {
    * With 'once', a state is not reported again when a slower replica reaches it.
    */
   readonly reportsSkipped?: boolean | 'once';
+  /** The version of the schema that a typed subscriber starts with. It gets a bookmark whenever the version changes. */
+  readonly schemaVersion?: number | undefined;
   /** The levels that the caller's quota allows. Default: all. */
   readonly allowedLevels?: readonly LevelName[] | undefined;
 }

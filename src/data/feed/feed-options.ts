@@ -43,6 +43,8 @@ export interface FeedDeps extends HolderDeps {
   readonly isClearing?: () => boolean;
   /** Asks the directory, bypassing its cache, whether this generation of the keyspace exists. Default: true. */
   readonly stillExists?: ((keyspace: Keyspace, timeoutMs: number) => Promise<boolean>) | undefined;
+  /** See `SchemaDirectory.pollVersion`. */
+  readonly pollSchemaVersion?: (tenant: string, last?: number) => Promise<number>;
   /** Returns the token of a session that has seen `entry`. */
   readonly sessionAfter: (caller: Caller, entry: Entry) => string;
   readonly settings?: Partial<FeedSettings> | undefined;
@@ -52,7 +54,7 @@ export interface FeedSettings extends SubscriptionLimits, FollowerLimits, LiveQu
   readonly pollMs: number;
   /** How often a quiet subscription sends a bookmark. */
   readonly bookmarkMs: number;
-  /** How often the directory is polled for changes to a followed keyspace. */
+  /** How often the directory is polled for changes to a followed keyspace, and to its tenant's schema. */
   readonly keyspacePollMs: number;
   readonly lingerMs: number;
   /** The number of keys, and of value characters, that one subscription caches for deduplication. */

@@ -14,8 +14,8 @@ import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.t
 import { Hub } from './hub/hub.ts';
 import { readKeyHistory } from './history/key-history.ts';
 import { KeyspaceFollower, type Generation } from './keyspaces/keyspace-follower.ts';
-import { KeyspaceWatch } from './keyspaces/keyspace-watch.ts';
 import { MoveHistory } from './keyspaces/moves.ts';
+import { SharedPolls } from './shared-polls.ts';
 
 export type { ChangeEvent, ChangesArguments, Feed } from './change-event.ts';
 export type { FeedSettings } from './feed-options.ts';
@@ -40,7 +40,12 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   const memory = new FeedMemory(settings.memoryBytes);
   const linker = new AttemptLinker();
   const shared = { deps, settings, memory, linker, hub, localHub, bookmarks, moves, epoch };
-  const keyspaces = new KeyspaceWatch({ clock, store, everyMs: settings.keyspacePollMs });
+  const keyspaces = new SharedPolls<Keyspace | undefined>(clock, settings.keyspacePollMs);
+  const schemas = new SharedPolls<number | undefined>(clock, settings.keyspacePollMs);
+  // A poll can outlive its first subscription, so its reader must not hold that subscription's scope.
+  const keyspaceReader = (caller: Caller, name: string) => () => store.keyspace(caller, name);
+  const versionReader = (tenant: string) => async (last?: number) =>
+    deps.pollSchemaVersion?.(tenant, last);
   const searchLimiter = new Limiter(searchLimits);
   const followers = new Set<KeyspaceFollower>();
   deps.onAdopted?.((before, after) => {
@@ -63,15 +68,27 @@ export function createFeed(deps: FeedDeps): RunningFeed {
         clock,
         limits: settings,
         first,
+        schemaVersion: args.schemaVersion,
         successor: (next, replacement) =>
           createSubscription(shared, { caller, keyspace: next, args, replacement }),
         onClose() {
-          stopWatching();
+          for (const stop of watches) stop();
           followers.delete(follower);
           metrics.subscriptions.dec();
         },
       });
-      const stopWatching = keyspaces.watch(caller, keyspace.name, (now) => follower.update(now));
+      const { tenant } = caller;
+      const watches = [
+        keyspaces.watch(
+          `${tenant}/${keyspace.name}`,
+          keyspaceReader(caller, keyspace.name),
+          (now) => follower.update(now),
+        ),
+      ];
+      if (args.schemaVersion !== undefined)
+        watches.push(
+          schemas.watch(tenant, versionReader(tenant), (now) => follower.noteSchemaVersion(now)),
+        );
       followers.add(follower);
       metrics.subscriptions.inc();
       await start(first, settings.readyMs).catch((error: unknown) =>

@@ -46,7 +46,7 @@ export function withModels(
   const compiled = compile(sdl);
   const schema = createModelSchema(baseSchema, compiled);
   const pushed = { version: 1, sdl, compiled };
-  changes.schemas ??= { getFresh: () => pushed };
+  changes.schemas ??= { getFresh: () => pushed, cachedVersion: () => undefined };
   return simulated(async (world) => {
     for (const model of compiled.models) {
       const { settings, rules, indexes } = keyspaceFor(model);

@@ -6,6 +6,7 @@ import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import { typeNameOf } from '../../../data/models/names.ts';
 import type { Reservation } from '../../../security/quotas/gateway-budget.ts';
 import type { TypedOperation } from '../derived/step.ts';
+import { digestOf } from '../models/endpoints/catalog-query.ts';
 import type { RequestContext } from '../request-context.ts';
 import { withoutHeld } from './fingerprints.ts';
 import { createLocator, type Located } from './locate.ts';
@@ -39,6 +40,7 @@ interface Feed {
 /** The parts of one model and level, which go live together. It holds no schema, which may be evicted. */
 interface Group {
   readonly schemaVersion: number;
+  readonly schemaDigest: string;
   readonly feeds: readonly Feed[];
   readonly reads: readonly { readonly parts: readonly number[]; readonly request: Request }[];
 }
@@ -110,7 +112,8 @@ function groupOf(operation: TypedOperation, parts: readonly Located[], follow: F
       batch.map((one, at) => ({ ...one, at })),
     ),
   }));
-  return { feeds, reads, schemaVersion: operation.models.pushed.version };
+  const { models } = operation;
+  return { feeds, reads, schemaVersion: models.pushed.version, schemaDigest: digestOf(models) };
 }
 
 const done = { done: true, value: undefined } as const;
@@ -200,7 +203,10 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
   }
 
   /** A part that cannot be read here is left out. The client then reads it, and so learns the error. */
-  async #sendStart({ reads, schemaVersion }: Group, live: ReadonlySet<number>): Promise<void> {
+  async #sendStart(
+    { reads, schemaVersion, schemaDigest }: Group,
+    live: ReadonlySet<number>,
+  ): Promise<void> {
     const data: Record<string, unknown> = {};
     const held = new Set(this.#follow.held);
     const reservation = this.#reserve();
@@ -226,8 +232,11 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
     const { length } = Object.keys(data);
     this.#context.metrics.parts.inc({ outcome: 'followed' }, length);
     this.#context.metrics.parts.inc({ outcome: 'followed_unread' }, live.size - length);
-    await this.#send({ data }, { parts: [...live], isStart: true, schemaVersion });
+    await this.#send({ data }, { parts: [...live], isStart: true, schemaVersion, schemaDigest });
     reservation.release();
+    // The feeds do not report a push that came between the plan and their start.
+    if ((this.#schemaVersion ?? 0) > schemaVersion)
+      await this.#send({ data: {} }, { parts: [], schemaVersion: this.#schemaVersion });
   }
 
   async #forward({ parts }: Feed, events: Events): Promise<void> {
@@ -235,10 +244,12 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
       const result = await this.#nextOf(events);
       if (!result.data) return this.#refuse(parts, result);
       // A page that sends no requests learns of a push here. Resolving the event has refreshed the cache.
-      const { schemas, principal } = this.#context;
-      const schemaVersion = schemas.cachedVersion(principal.tenant);
-      await this.#send(result, { parts, schemaVersion });
+      await this.#send(result, { parts, schemaVersion: this.#schemaVersion });
     }
+  }
+
+  get #schemaVersion(): number | undefined {
+    return this.#context.schemas.cachedVersion(this.#context.principal.tenant);
   }
 
   /** A result without data is the feed's last. A feed that ends without an error, as at shutdown, ends the stream. */

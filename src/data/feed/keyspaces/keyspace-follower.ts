@@ -9,7 +9,10 @@ import type { Replacement } from '../subscription/contract.ts';
 
 /** A subscription to one generation of a keyspace. */
 export interface Generation {
-  readonly subscription: Pick<Subscription<ChangeEvent>, 'queue' | 'start' | 'onMove'>;
+  readonly subscription: Pick<
+    Subscription<ChangeEvent>,
+    'queue' | 'start' | 'onMove' | 'emitBookmark'
+  >;
   /** Returns an error if the subscription cannot continue under these settings of its generation. */
   readonly check?: (keyspace: Keyspace) => Error | undefined;
   /** Returns true if a successor must take over under these settings. */
@@ -36,6 +39,7 @@ interface FollowerOptions {
   readonly clock: Clock;
   readonly limits: FollowerLimits;
   readonly first: Generation;
+  readonly schemaVersion: number | undefined;
   /** Creates a subscription that starts with a gap. Throws if the new keyspace does not allow its level or lacks its index. */
   readonly successor: (keyspace: Keyspace, replacement: Replacement) => Generation;
   readonly onClose: () => void;
@@ -52,11 +56,13 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
   #starting: Generation | undefined;
   /** When the drop or conversion was noticed, and the storage name of the keyspace that has taken the name since. */
   #dropped: { readonly atMs: number; successor: string | undefined } | undefined;
+  #schemaVersion: number | undefined;
   #isClosed = false;
 
   constructor(options: FollowerOptions) {
     this.#options = options;
     this.#current = options.first;
+    this.#schemaVersion = options.schemaVersion;
   }
 
   /** Handles the result of a directory poll. */
@@ -66,6 +72,12 @@ export class KeyspaceFollower implements AsyncIterableIterator<ChangeEvent> {
     // A lagging replica can report an earlier generation.
     else if (!this.#starting && (!found || generationOf(found) > generationOf(current)))
       this.#replaceWhenDue(found, 'replaced');
+  }
+
+  /** The layers above check the schema at each event, so a bookmark makes a quiet subscription follow a push. */
+  noteSchemaVersion(version: number | undefined): void {
+    if (version === undefined || version === this.#schemaVersion) return;
+    if (this.#current.subscription.emitBookmark()) this.#schemaVersion = version;
   }
 
   relocate(step: MoveStep | undefined): void {

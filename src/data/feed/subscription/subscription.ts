@@ -78,7 +78,7 @@ export class Subscription<T> implements Subscriber {
     const { queueEvents: maxLength, queueChars: maxSize } = options.limits;
     this.queue = new EventQueue({ maxLength, maxSize }, () => this.#close(), options.memory);
     this.#catchUp = new CatchUp(options, this.#progress, () => this.queue.closed);
-    this.#stalls = new StallWatch(options.clock, options.reachesEnough, () => this.#emitBookmark());
+    this.#stalls = new StallWatch(options.clock, options.reachesEnough, () => this.emitBookmark());
     this.#query = createQuery?.(this, {
       cursor: () => this.#lastCursor ?? this.#cursor(),
       emit: (update) => this.#emit({ ...update, cursor: this.#cursor() }),
@@ -253,7 +253,7 @@ export class Subscription<T> implements Subscriber {
         this.queue.holding?.remove(cells);
       }
       this.#hasSentSnapshot = true;
-      if (!this.queue.closed) this.#emitBookmark();
+      if (!this.queue.closed) this.emitBookmark();
     } catch (error) {
       // After a drop the snapshot stays without its closing bookmark, and `KeyspaceFollower` reports the drop.
       if (await isDropped().catch(() => false)) return;
@@ -429,10 +429,12 @@ export class Subscription<T> implements Subscriber {
     this.queue.replace(toQueueItem(message, () => this.#toEvent(message)));
   }
 
-  /** During a snapshot, the client would take a bookmark for its end. */
-  #emitBookmark(): void {
+  /** Returns false if it is too early: the client would take a bookmark for the start, or for the end of a snapshot. */
+  emitBookmark(): boolean {
+    if (!this.#started || !this.#hasSentSnapshot) return false;
     const { isStalled } = this.#stalls;
-    if (this.#hasSentSnapshot) this.#emit({ kind: 'bookmark', cursor: this.#cursor(), isStalled });
+    this.#emit({ kind: 'bookmark', cursor: this.#cursor(), isStalled });
+    return true;
   }
 
   #scheduleBookmark(): void {
@@ -441,7 +443,7 @@ export class Subscription<T> implements Subscriber {
 
   readonly #onBookmarkDue = (): void => {
     if (this.queue.closed) return;
-    if (this.queue.length === 0) this.#emitBookmark();
+    if (this.queue.length === 0) this.emitBookmark();
     this.#scheduleBookmark();
   };
 

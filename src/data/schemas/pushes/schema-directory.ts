@@ -100,6 +100,12 @@ export class SchemaDirectory implements SchemaLookup {
     }
   }
 
+  /** Returns a version that is at most a second old. Loads its schema only if it is not `last`, so a poll evicts none. */
+  async pollVersion(tenant: string, last?: number): Promise<number> {
+    const head = this.#heads.getFresh(tenant) ?? (await this.readHead(tenant));
+    return head.version === last ? last : ((await this.#resolve(tenant, head))?.version ?? 0);
+  }
+
   reloadUnlessCutOff(tenant: string): Promise<PushedSchema | null> {
     return readOrUseMirror(this.#heads.mirror, {
       read: () => this.reload(tenant),

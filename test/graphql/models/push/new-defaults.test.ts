@@ -13,7 +13,9 @@ const ada = { as: user('ada') };
 /** Returns a client of the typed API of `sdl`. */
 function apiOf(gateway, sdl) {
   const pushed = { version: 1, sdl, compiled: compile(sdl) };
-  const { services } = servicesOf(gateway, { schemas: { getFresh: () => pushed } });
+  const { services } = servicesOf(gateway, {
+    schemas: { getFresh: () => pushed, cachedVersion: () => undefined },
+  });
   return clientOf(createModelSchema(baseSchema, pushed.compiled), services);
 }
 

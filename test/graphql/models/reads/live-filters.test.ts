@@ -183,7 +183,10 @@ test('a push that changes the default of a filtered field causes a gap, and then
     expect(await step('Task', 'done', done())).toBe('gap');
     expect(await step('Task', 'newer', withoutStatus)).toBe('');
   };
-  const options = { schemas: { getFresh: () => pushed }, validatesWrites: false };
+  const options = {
+    schemas: { getFresh: () => pushed, cachedVersion: () => undefined },
+    validatesWrites: false,
+  };
   return withSubscriber({ where: isOpen }, body, options);
 });
 

@@ -3,6 +3,7 @@ import type { GraphQLSchema } from 'graphql';
 import { RawJson } from '../../../../base/json/raw.ts';
 import { noModels } from '../../../../data/models/empty-schema.ts';
 import type { CompiledSchema, Model } from '../../../../data/models/model.ts';
+import { withTimeout } from '../../../../base/runtime/deadline.ts';
 import { finishInSlices } from '../../../../base/runtime/time-slices.ts';
 import { canAccessKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
 import { canSelect, ruleOfField } from '../../field-rules.ts';
@@ -65,9 +66,19 @@ function describe(
   return { models, text: JSON.stringify(described) };
 }
 
+/** After this long, a request that bypasses caches gets the cached schema too. */
+const reloadWaitMs = 500;
+
 export function catalogQuery(baseSchema: () => GraphQLSchema): Pick<QueryResolvers, 'models'> {
   return {
-    models: async (_root, _args, { schemas, principal, clock }, { fieldName }) => {
+    models: async (_root, _args, { schemas, principal, clock, preferences }, { fieldName }) => {
+      // The client may have learned of a push from another gateway.
+      if (preferences.isNoCache)
+        await withTimeout(
+          clock,
+          schemas.reload(principal.tenant).catch(() => undefined),
+          reloadWaitMs,
+        );
       const pushed = await schemas.find(principal.tenant);
       const api = fieldName === appCatalogField ? 'app' : 'main';
       const { models, text } = describe(api, baseSchema(), pushed?.compiled ?? noModels, (name) =>
@@ -94,7 +105,7 @@ function lookalikesOf({ served }: TenantSchema) {
 }
 
 /** A version is not enough: an upgrade can change the description, and a new database starts again at 1. */
-const digestOf = memoize((schema: TenantSchema) => {
+export const digestOf = memoize((schema: TenantSchema) => {
   const { api, base, pushed } = schema;
   const { text } = describe(api, base, pushed.compiled, () => true);
   return hash('sha256', JSON.stringify([pushed.version, lookalikesOf(schema)]) + text).slice(0, 16);

@@ -105,17 +105,18 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
         | string
         | undefined;
       const snapshot = args['snapshot'] === true;
+      const schemaVersion = context.schemas.cachedVersion(principal.tenant) ?? 0;
       let events: AsyncIterableIterator<ChangeEvent>;
       let isShown: (entry: Entry) => boolean = () => true;
       if (where && needsFilter(model, { where, args, context })) {
         const request = { model: model.name, where, args, level, context };
         const filter = await followSchema(request, info);
         events = await subscribeToFilter(
-          { keyspace: model.name, filter, after, snapshot },
+          { keyspace: model.name, filter, after, snapshot, schemaVersion },
           request,
         );
       } else {
-        const options = { after, snapshot, consistency: level, allowedLevels };
+        const options = { after, snapshot, schemaVersion, consistency: level, allowedLevels };
         const request = { keyspace: model.name, ...select(args), ...options };
         events = await context.changes.subscribe(principal, request);
         if (where)
