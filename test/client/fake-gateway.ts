@@ -113,7 +113,7 @@ export function createFakeGateway() {
   async function follow(
     tenant,
     { query, variables = {}, extensions },
-    { subscribe, errors: refusal },
+    { subscribe, errors: refusal, afterRead },
   ) {
     const context = createRequestContext(services, {
       principal: { tenant, role: 'ADMIN' },
@@ -130,7 +130,9 @@ export function createFakeGateway() {
     return followParts(planParts(operation, context.preferences.quorate.follow), {
       subscribe,
       execute: async (request) =>
-        refusal ? { errors: refusal } : execute(tenant, { ...request, extensions: own }),
+        refusal
+          ? { errors: refusal }
+          : execute(tenant, { ...request, extensions: own }).finally(afterRead),
       publicError: engine.publicError,
     });
   }

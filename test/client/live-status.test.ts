@@ -156,7 +156,7 @@ test('the status is not live while a count is unread, even if a write has voided
   const shown = new Set();
   for (let step = 0; step < 20; step++) {
     await pass(500);
-    shown.add(`${status.now.state} ${page.now.data.projects.nodes[1].tasks.totalCount}`);
+    shown.add(`${status.now.state} ${page.now.data.projects.nodes[1]?.tasks.totalCount}`);
   }
-  expect([...shown]).toEqual(['connecting 1', 'live 6']);
+  expect([...shown]).toEqual(['connecting undefined', 'live 6']);
 });

@@ -203,7 +203,7 @@ test.each([
   },
 );
 
-test('a new row appears with its count, or after a second without it', async () => {
+test('a new row appears with its count, however long that takes', async () => {
   const text = '{ projects { nodes { id tasks { totalCount } } } }';
   const { history } = await open(text, ({ projects }) =>
     projects.nodes.map(({ tasks }) => tasks.totalCount).join(''),
@@ -218,7 +218,7 @@ test('a new row appears with its count, or after a second without it', async () 
     await run(mutations.project, { id });
     await pass(20_000);
   }
-  expect(history).toEqual(['6', '61', '610', '611']);
+  expect(history).toEqual(['6', '61', '611']);
 });
 
 describe('with levels in headers', () => {

@@ -33,7 +33,7 @@ test('a query takes one request and one subscription, and no request to reconnec
   const page = await open(nested);
   expect(traffic()).toEqual([1, 1]);
   // Only the row beyond the window was new to the client.
-  const sent = JSON.stringify(accept.mock.calls.map(([, result]) => result));
+  const sent = JSON.stringify(accept.mock.calls.flat(2).map(({ result }) => result));
   expect(sent.match(/"id":"\w+"/g)).toEqual(['"id":"c"']);
   world.network.cut();
   await run(mutations.update, { id: 'f', input: { due: 1 } });

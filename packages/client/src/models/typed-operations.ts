@@ -12,7 +12,7 @@ import type { Watch } from './cache/watches.ts';
 import { live, livenessOf, statusOf } from '../sync/live-status.ts';
 import { applyMore } from '../sync/pages.ts';
 import type { AcceptOptions, Response } from './data/response-reader.ts';
-import { hasSummary } from './data/summary-fields.ts';
+import { hasSummary, summaryFields } from './data/summary-fields.ts';
 import { findRoundedLiteral } from './documents/rounded-literals.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
 import { deferred } from './exchange.ts';
@@ -83,7 +83,9 @@ export function sendOperation(call: Call): Observable<Result> {
   const isFresh = isTyped(before, operation) && rereadsLiveList(before, operation);
   if (isFresh) bypassGatewayCache(sent);
   if (operationType === OperationTypeNode.QUERY && hasSummary(selectedFields(operation)))
-    extendOperation(sent, { pending: before.summaries.pending() });
+    extendOperation(sent, {
+      pending: before.summaries.pending(rootSummariesOf(before, operation)),
+    });
   const startedAt = before.data.tick();
   let version = 0;
   operation.setContext({ quorateOnSchemaVersion: (served: number) => (version = served) });
@@ -156,6 +158,16 @@ function rereadsLiveList({ catalog, data, demand }: UserModels, operation: Opera
     const spec = root && rootListOf(root, args);
     const list = spec && data.lists.get(spec.key);
     return Boolean(list && list.edge && demand.liveLists.has(list));
+  });
+}
+
+/** Returns the known summaries that a query's root fields read again. */
+function rootSummariesOf({ catalog, data }: UserModels, operation: Operation): ModelList[] {
+  return selectedFields(operation).flatMap(({ name, args, fields }) => {
+    const root =
+      fields.some((one) => summaryFields.includes(one.name)) && catalog.root('query', name);
+    const spec = root && rootListOf(root, args);
+    return spec ? (data.lists.get(summarySpecOf(spec).key) ?? []) : [];
   });
 }
 

@@ -5,7 +5,7 @@ import { apiOf, type Api } from '../endpoints.ts';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import { Engine } from '../sync/engine.ts';
-import { livenessOf } from '../sync/live-status.ts';
+import { live, livenessOf, type LiveStatus } from '../sync/live-status.ts';
 import { applyFirstPage } from '../sync/pages.ts';
 import type { RecordState } from '../sync/record-state.ts';
 import type { Page } from '../sync/list-spec.ts';
@@ -63,6 +63,7 @@ export class UserModels implements PolicySource {
   /** The last query that returned records of each model. */
   readonly #lastQueries = new Map<string, Request>();
   #isStopped = false;
+  #status = live;
 
   constructor(deps: UserModelsDeps, user: User) {
     const { client, identity, url, storage, maxSubscriptions, onGatewayReached } = deps;
@@ -90,7 +91,7 @@ export class UserModels implements PolicySource {
       },
       onEvicted: (evicted) => this.#writer.evict(evicted),
       onGatewayReached,
-      onStatus: (status) => livenessOf(client).report(this, status),
+      onStatus: (status) => this.#report(status),
     });
     this.data = this.#engine.data;
     this.demand = new ModelDemand(this);
@@ -236,7 +237,6 @@ export class UserModels implements PolicySource {
   /** Returns false if nothing may be shown. */
   #updateDemand(): boolean {
     if (!this.isActive || !this.source.current) return false;
-    const { data, edits, provisional } = this;
     const demand = (this.demand = new ModelDemand(this));
     const { watches, isLiveByDefault } = this.#deps;
     for (const watch of watches.all) {
@@ -245,6 +245,14 @@ export class UserModels implements PolicySource {
       demand.add(watch, watch.isLive(isLiveByDefault));
     }
     for (const [list, fields] of demand.summaryFields) this.summaries.select(list, fields);
+    for (const list of demand.optimisticSummaries) this.summaries.startEmpty(list);
+    this.#endProvisional();
+    return true;
+  }
+
+  /** Removes the placeholders that are no longer needed. */
+  #endProvisional(): void {
+    const { data, demand, edits, provisional } = this;
     for (const record of provisional) {
       // React may not have subscribed yet to a query that has read a draft's relation.
       if (record.value === undefined && (demand.records.has(record) || edits.hasDrafts)) continue;
@@ -257,7 +265,6 @@ export class UserModels implements PolicySource {
       list.isProvisional = false;
       data.listChanged(list);
     }
-    return true;
   }
 
   /** Writes everything to Apollo's cache again. */
@@ -275,15 +282,27 @@ export class UserModels implements PolicySource {
 
   /** Drops all data except pending edits, and closes the subscriptions. */
   clear(): void {
+    this.demand = new ModelDemand(this);
     this.#engine.clear();
     for (const record of this.data.records()) this.data.forget(record);
     this.provisional.clear();
-    this.demand = new ModelDemand(this);
   }
 
   stop(): void {
     this.#isStopped = true;
     this.clear();
+  }
+
+  #report(ofFeeds: LiveStatus): void {
+    const { summaryFields } = this.demand;
+    const ofSummaries = this.summaries.statusOf(summaryFields.keys());
+    const status = ofFeeds.error || ofSummaries.state === 'live' ? ofFeeds : ofSummaries;
+    if (status === this.#status) return;
+    this.#status = status;
+    const report = () => livenessOf(this.#deps.client).report(this, this.#status);
+    // Apollo passes a change of its cache to the queries with a timer, which `live` must not overtake.
+    if (status.state === 'live' && this.demand.lists.size > 0) setTimeout(report);
+    else report();
   }
 
   #onCatalog(catalog: ModelCatalog): void {

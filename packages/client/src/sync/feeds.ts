@@ -114,10 +114,7 @@ function isRefusal(error: unknown): boolean {
 }
 
 function readAtOf<Value>(follower: Follower<Value>): number {
-  if (!(follower instanceof ListState)) return follower.verifiedAt;
-  const { spec, extras, readAt, neededAt } = follower;
-  // A count keeps its placeholder if a write has overlapped its first read.
-  return spec.isSummary && readAt < neededAt && Object.keys(extras).length === 0 ? 0 : readAt;
+  return follower instanceof ListState ? follower.readAt : follower.verifiedAt;
 }
 
 /** Plans one feed for each record and selection. */

@@ -93,6 +93,24 @@ function groupOf(operation: TypedOperation, parts: readonly Located[], follow: F
       liveWindow: windowOf(feed),
     })),
   }));
+  // A held record that is still the same after a summary was read has been counted in that state.
+  const batches = [
+    ...batchesOf(parts.filter(({ part }) => part.kind === 'summary')),
+    ...batchesOf(parts.filter(({ part }) => part.kind !== 'summary')),
+  ];
+  const reads = batches.map((batch) => ({
+    parts: batch.map(({ at }) => at),
+    // Numbering each read from zero lets equal reads share their text.
+    request: readRequest(
+      operation,
+      batch.map((one, at) => ({ ...one, at })),
+    ),
+  }));
+  const { models } = operation;
+  return { feeds, reads, schemaVersion: models.pushed.version, schemaDigest: digestOf(models) };
+}
+
+function batchesOf(parts: readonly Located[]): Located[][] {
   const batches: Located[][] = [];
   let rows = Infinity;
   for (const one of parts) {
@@ -104,16 +122,7 @@ function groupOf(operation: TypedOperation, parts: readonly Located[], follow: F
     }
     batches.at(-1)?.push(one);
   }
-  const reads = batches.map((batch) => ({
-    parts: batch.map(({ at }) => at),
-    // Numbering each read from zero lets equal reads share their text.
-    request: readRequest(
-      operation,
-      batch.map((one, at) => ({ ...one, at })),
-    ),
-  }));
-  const { models } = operation;
-  return { feeds, reads, schemaVersion: models.pushed.version, schemaDigest: digestOf(models) };
+  return batches;
 }
 
 const done = { done: true, value: undefined } as const;

@@ -87,6 +87,7 @@ const countPolicy: FieldPolicy = {
   read(existing: unknown, { args, readField }): unknown {
     if (existing !== undefined || !args) return existing;
     const [count, upTo] = [readField('totalCount'), upToOf(args)];
+    if (count === null) return null;
     return typeof count === 'number' && upTo ? Math.min(count, upTo) : undefined;
   },
 };

@@ -18,7 +18,7 @@ import {
 import type { Evidence, RecordState } from '../../sync/record-state.ts';
 import type { Page, Row } from '../../sync/list-spec.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
-import type { Summaries } from './summaries.ts';
+import type { Summaries, SummaryRead } from './summaries.ts';
 import { summaryFields } from './summary-fields.ts';
 import { summaryResponseOf } from './summary-response.ts';
 
@@ -38,6 +38,7 @@ export interface ReaderDeps {
   readonly level?: unknown;
   /** See `SummaryRead`. */
   readonly onOverlap?: (() => void) | undefined;
+  readonly unchanged?: SummaryRead['unchanged'];
   /** The records that a query shows as null until they are read. */
   readonly provisional: Set<RecordState<Values>>;
   /** Returns the list that a page belongs to. `rootKey` is the response key of the root field that holds the page. */
@@ -45,7 +46,10 @@ export interface ReaderDeps {
   readonly onPage: (list: ModelList, page: Page, spec: ListSpec) => void;
 }
 
-export type AcceptOptions = Pick<ReaderDeps, 'kind' | 'startedAt' | 'level' | 'onOverlap'> &
+export type AcceptOptions = Pick<
+  ReaderDeps,
+  'kind' | 'startedAt' | 'level' | 'onOverlap' | 'unchanged'
+> &
   Partial<Pick<ReaderDeps, 'listOf' | 'onPage'>>;
 
 type Path = readonly (string | number)[];
@@ -169,7 +173,7 @@ export class ResponseReader {
   }
 
   #readConnection(spec: ListSpec, node: Node): void {
-    const { listOf, onPage, summaries, startedAt, onOverlap } = this.#deps;
+    const { listOf, onPage, summaries, startedAt, onOverlap, unchanged } = this.#deps;
     if (!node.value) return;
     const summary = node.fields.filter(({ name }) => summaryFields.includes(name));
     const others = node.fields.filter((field) => !summary.includes(field));
@@ -192,6 +196,7 @@ export class ResponseReader {
         startedAt,
         level: node.level,
         onOverlap,
+        unchanged,
       })
     )
       return;

@@ -5,6 +5,7 @@
 import { quorumCovering } from '../../links/named-level.ts';
 import { sameJson } from '../../sync/json.ts';
 import type { Row } from '../../sync/list-spec.ts';
+import { statusOf, type LiveStatus } from '../../sync/live-status.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { Origin, SyncData } from '../../sync/sync-data.ts';
 import type { Selected } from '../documents/selections.ts';
@@ -12,7 +13,15 @@ import { keyspaceOf, membersOf, type ModelCatalog, type Values } from '../schema
 import { specOf, type ModelList } from '../schema/list-spec.ts';
 import type { PendingEdits } from './edits.ts';
 import { withChanges, type Change } from './summary-changes.ts';
-import { emptySummary, limitedCount, merge, leavesOf, upToOf, without } from './summary-fields.ts';
+import {
+  emptySummary,
+  limitedCount,
+  merge,
+  leavesOf,
+  unreadSummary,
+  upToOf,
+  without,
+} from './summary-fields.ts';
 import type { SummaryResponse } from './summary-response.ts';
 
 type ModelRecord = RecordState<Values>;
@@ -33,6 +42,8 @@ export interface SummaryRead extends SummaryResponse, Origin {
   readonly level: unknown;
   /** Set if the caller can send the request again, should an unnamed write have overlapped it. */
   readonly onOverlap?: (() => void) | undefined;
+  /** The records that a read after the summary has found as the client held them before it. */
+  readonly unchanged?: ReadonlySet<ModelRecord> | undefined;
 }
 
 class State {
@@ -45,6 +56,13 @@ class State {
   strength = Infinity;
   /** The state in which `extras` include each edited record and each loaded row, as far as that is known. */
   basis = new Map<ModelRecord, Values | null>();
+  /** The states in which the gateway has counted the named records. */
+  reports = new Map<ModelRecord, Values | null>();
+  /** The records of `basis` that the read may have seen in a state that this client does not know. */
+  assumed = new Set<ModelRecord>();
+  unchanged: SummaryRead['unchanged'];
+  /** When the last read arrived that an unnamed write has overlapped. */
+  overlappedAt = 0;
   /** The records that have had pending edits since the read. Only their changes are applied to `extras`. */
   readonly edited = new Set<ModelRecord>();
   /** All matches, as a complete list last had them while it was current. */
@@ -52,11 +70,17 @@ class State {
   /** The same for the longest incomplete list. It is the count's minimum. */
   someRows: readonly Row[] = [];
   isPublished = false;
+  /** Whether it counts as empty until it is read, because this client's own edit shows it. */
+  startsEmpty = false;
+
+  get isCountOnly(): boolean {
+    return this.fields.every(({ name }) => name === 'totalCount');
+  }
 }
 
 /** A gateway's limit for each keyspace. */
 const maxNamed = 100;
-/** How long a new row waits for its counts. */
+/** How long other changes wait for a new row's counts, so that they appear together. */
 const maxWaitMs = 1_000;
 
 export class Summaries {
@@ -80,6 +104,44 @@ export class Summaries {
     if (state.strength < this.#requiredStrength(list))
       list.neededAt = Math.max(list.neededAt, state.receivedAt);
     this.#track(list);
+    const isWritten = this.#estimated(list).some((record) => !this.#deps.data.hasEdits(record));
+    if (isWritten && list.neededAt <= list.readAt) this.#reread(list, true);
+  }
+
+  /** Shows an unread summary as empty, so that it does not hold back a row that this client has edited. */
+  startEmpty(list: ModelList): void {
+    const state = this.#stateOf(list);
+    if (state.startsEmpty || !isUnread(list)) return;
+    this.#deps.data.listChanged(list);
+    state.startsEmpty = true;
+  }
+
+  /** Returns `live` only if each summary is a gateway's result with exactly this client's own writes. */
+  statusOf(watched: Iterable<ModelList>): LiveStatus {
+    const inexact = [...watched].filter((list) => list.deniedAt === 0 && !this.#isExact(list));
+    return statusOf(inexact.find(({ error }) => error)?.error, inexact.length > 0);
+  }
+
+  #isExact(list: ModelList): boolean {
+    if (!list.edge) return !this.#isLoading(list);
+    const { readAt, overlappedAt } = this.#stateOf(list);
+    const isBehind = readAt < overlappedAt && list.readAt < list.neededAt;
+    return !isBehind && this.#estimated(list).length === 0;
+  }
+
+  /** Returns the edited records whose effect on a summary only another read can establish. */
+  #estimated(list: ModelList): ModelRecord[] {
+    const { edited, assumed, basis, reports, readAt, allRows, isCountOnly } = this.#stateOf(list);
+    if (isUnread(list) || (allRows && isCountOnly)) return [];
+    return [...edited].filter((record) => {
+      const from = (reports.has(record) ? reports : basis).get(record);
+      if (from === undefined)
+        return list.isLive && (this.#deps.data.hasEdits(record) || record.changedAt > readAt);
+      return (
+        assumed.has(record) &&
+        alters(list, list.extras, [from, matchOr(this.#shownIn(list, record), from)])
+      );
+    });
   }
 
   /** Returns the IDs that a request names, by keyspace. `lists` are those that it reads again. */
@@ -87,14 +149,16 @@ export class Summaries {
     const { catalog, edits } = this.#deps;
     const summaries = lists.filter(({ spec }) => spec.isSummary);
     const written = summaries.flatMap((list) => this.#written(list));
-    const paged = summaries
-      .flatMap((list) => this.#listsBeside(list))
-      .filter((list) => !list.isComplete);
+    const beside = summaries.flatMap((summary) =>
+      this.#listsBeside(summary).filter(
+        (list) => !this.#hasAllRows(list) || !this.#stateOf(summary).isCountOnly,
+      ),
+    );
     const ids = new Map<string, Set<string>>();
     for (const { collection, id } of [
       ...edits.records(),
       ...written,
-      ...paged.flatMap((list) => this.#rowsOf(list)),
+      ...beside.flatMap((list) => this.#rowsOf(list)),
     ]) {
       const model = catalog.model(collection);
       const keyspace = model ? keyspaceOf(model) : collection;
@@ -113,6 +177,7 @@ export class Summaries {
     }
     this.#track(list);
     this.#takeIn(list, read, overlaps);
+    if (overlaps) this.#stateOf(list).overlappedAt = list.neededAt = this.#deps.data.tick();
     return true;
   }
 
@@ -123,31 +188,39 @@ export class Summaries {
     const required = this.#requiredStrength(list);
     const strength = Math.max(strengthOf(list, read.level), read.kind === 'quorum' ? required : 0);
     const isOutranked = read.startedAt < this.#stateOf(list).readAt || strength < required;
-    const isDropped = isKnown && (overlaps || isOutranked);
+    const isDropped = isKnown && (overlaps || (isOutranked && !isUnread(list)));
     if (!isDropped) this.#replace(list, { ...read, strength, basis }, previous, values);
     else if (!isUnread(list)) list.extras = membersOf(merge(values, list.extras));
     if (isDisputed) this.#reread(list);
     // A count has no revision, so a quorum decides between two that differ.
     const isDisputable = isDropped || (read.kind !== 'quorum' && list.liveAt < Infinity);
     const differs = !sameJson(merge(previous, values), merge(values, previous));
-    if (overlaps || (isKnown && isDisputable && differs)) this.#reread(list, isDropped);
+    if (isKnown && isDisputable && differs) this.#reread(list, isDropped);
   }
 
   /** Returns the fields to show, with pending edits. */
   shown(list: ModelList): Values {
-    const { data } = this.#deps;
     const state = this.#stateOf(list);
     state.isPublished = true;
+    state.startsEmpty ||= this.#deps.edits.belongsToDraft(specOf(list).selection);
     this.#track(list);
+    if (isUnread(list) && list.deniedAt === 0 && !state.startsEmpty) return unreadSummary;
     // Not every change comes with an event, and the basis may have been a stale row.
     const later = [...state.basis.keys()].filter(
       (one) => changedAtIn(list, one) > state.receivedAt,
     );
     const confirmed = this.#changed(list, later, (record) => confirmedIn(list, record));
     if (!sameJson(confirmed, baseOf(list))) list.staleAt = Math.max(list.staleAt, state.receivedAt);
-    return this.#withEdits(list, (record) =>
-      data.hasEdits(record) ? matchIn(list, data.view(record)) : confirmedIn(list, record),
-    );
+    return this.#withEdits(list, (record) => this.#shownIn(list, record));
+  }
+
+  #shownIn(list: ModelList, record: ModelRecord): Match {
+    const { data } = this.#deps;
+    const { reports, readAt } = this.#stateOf(list);
+    if (data.hasEdits(record)) return matchIn(list, data.view(record));
+    // After a refused edit, the gateway's report may be newer than the record.
+    const isReportNewer = reports.has(record) && changedAtIn(list, record) < readAt;
+    return isReportNewer ? reports.get(record) : confirmedIn(list, record);
   }
 
   /** Returns the fields without pending edits, as a stored cache holds them. */
@@ -155,15 +228,10 @@ export class Summaries {
     return isUnread(list) ? {} : this.#withEdits(list, (record) => confirmedIn(list, record));
   }
 
-  /** Returns whether to delay showing changes, because a new row would have 0 in place of an unread count. */
+  /** Returns whether to delay showing changes, because a new row would be left out until its count is read. */
   mustWait(watched: Iterable<ModelList>): boolean {
     const isLoading = [...watched].some(
-      (list) =>
-        list.isProvisional &&
-        !list.edge &&
-        !list.error &&
-        !this.#stateOf(list).isPublished &&
-        !this.#deps.edits.belongsToDraft(specOf(list).selection),
+      (list) => this.#isLoading(list) && !list.error && !this.#stateOf(list).isPublished,
     );
     if (!isLoading || this.#wait?.isOver) {
       clearTimeout(this.#wait?.timer);
@@ -178,18 +246,21 @@ export class Summaries {
     return true;
   }
 
+  #isLoading(list: ModelList): boolean {
+    return (
+      list.isProvisional && !list.edge && !this.#deps.edits.belongsToDraft(specOf(list).selection)
+    );
+  }
+
   /** Returns whether a summary may or may not include a write of this client that would change it. */
   #overlapsWrite(list: ModelList, { named, fields, startedAt }: SummaryRead): boolean {
-    const { model } = specOf(list).selection;
     return this.#deps.edits
       .attemptsSince(list.collection, startedAt)
       .some(({ id, before, after }) => {
         if (named.has(id)) return false;
         const [from, to] = [matchIn(list, before), matchIn(list, after)];
         if (from === undefined || to === undefined) return before === undefined;
-        return fields.some(
-          ({ values }) => !sameJson(withChanges(model, values, [[from, to]]), values),
-        );
+        return fields.some(({ values }) => alters(list, values, [from, to]));
       });
   }
 
@@ -246,8 +317,12 @@ export class Summaries {
       state.fields,
     );
     [state.readAt, state.receivedAt, state.strength] = [read.startedAt, data.tick(), read.strength];
-    state.basis = read.basis;
+    [state.basis, state.unchanged] = [read.basis, read.unchanged];
+    const named = [...read.basis.keys()].filter(({ id }) => read.named.has(id));
+    state.reports = new Map(named.map((record) => [record, reportOn(record.id, read.fields)]));
+    state.assumed = new Set([...read.basis.keys()].filter((one) => !this.#isProven(list, one)));
     state.edited.clear();
+    state.startsEmpty = false;
     [state.allRows, state.someRows] = [undefined, []];
     // A count that an event has overtaken is read again anyway.
     if (count !== undefined && list.outdatedAt < read.startedAt)
@@ -287,14 +362,35 @@ export class Summaries {
 
   /** Returns whether it has added the record. An update or a deletion does not say what an unread record was. */
   #addToBasis(list: ModelList, record: ModelRecord): boolean {
-    const { basis, readAt } = this.#stateOf(list);
+    const { basis, assumed, readAt } = this.#stateOf(list);
     if (basis.has(record)) return false;
     const from = this.#basisOf(list, record);
     // An event does not say whether the read has seen its change.
     const reportedAt = from ? record.reportedAt : (list.departures.get(record.id) ?? 0);
     if (list.isLive && list.edge && reportedAt > readAt) return false;
-    if (from !== undefined) basis.set(record, from);
-    return from !== undefined;
+    if (from === undefined) return false;
+    basis.set(record, from);
+    if (!this.#isProven(list, record)) assumed.add(record);
+    return true;
+  }
+
+  /** Returns whether the last read has seen a record in a state that this client knows. */
+  #isProven(list: ModelList, record: ModelRecord): boolean {
+    const { edits } = this.#deps;
+    const { readAt, reports, unchanged } = this.#stateOf(list);
+    if (edits.isDraft(record.collection, record.id)) return true;
+    const report = reports.get(record);
+    if (report !== undefined) {
+      const sent = edits
+        .attemptsSince(list.collection, readAt)
+        .filter(({ id }) => id === record.id);
+      return [record.value, ...sent.flatMap(({ before, after }) => [before, after])].some(
+        (known) => !alters(list, list.extras, [report, matchOr(matchIn(list, known), report)]),
+      );
+    }
+    if (unchanged?.has(record)) return changedAtIn(list, record) < readAt;
+    // A query that is not live shows one response, whose rows and count belong together.
+    return !list.isLive && record.confirmedAt === readAt;
   }
 
   /** Like `confirmedIn`, but a draft is absent, so that a stored count and a stored outbox do not both add it. */
@@ -342,9 +438,9 @@ export class Summaries {
       );
   }
 
-  /** Returns whether a summary has been read, or is shown as empty. */
+  /** Returns whether a summary has been read, or has a placeholder. */
   #isKnown(list: ModelList): boolean {
-    return list.edge ? list.deniedAt === 0 : list.isProvisional && this.#stateOf(list).isPublished;
+    return list.edge ? list.deniedAt === 0 : list.isProvisional;
   }
 
   #hasAllRows(list: ModelList): boolean {
@@ -378,6 +474,10 @@ function isUnread({ edge, deniedAt, extras }: ModelList): boolean {
 
 function baseOf(list: ModelList): Values {
   return isUnread(list) ? emptySummary(specOf(list).selection.model) : list.extras;
+}
+
+function alters(list: ModelList, summary: Values, change: Change): boolean {
+  return !sameJson(withChanges(specOf(list).selection.model, summary, [change]), summary);
 }
 
 function matchIn(list: ModelList, value: Values | null | undefined): Match {

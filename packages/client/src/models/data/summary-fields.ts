@@ -12,6 +12,9 @@ export function hasSummary(fields: readonly Selected[]): boolean {
 /** Marks the summary of a list that has not been read, whose `groups` are empty for any arguments. */
 export const noGroupsField = 'quorateNoGroups';
 
+/** A gateway never returns null for these fields. `required-relations.ts` keeps it from the application. */
+export const unreadSummary = { totalCount: null, aggregate: null, [noGroupsField]: null };
+
 /** Returns the number at which a count stops, or undefined if the argument is invalid. */
 export function upToOf(args: Values): number | undefined {
   const upTo = args['upTo'] ?? undefined;

@@ -37,6 +37,8 @@ export class ModelDemand implements Demand<Values> {
   readonly watchesOf = new Map<ModelList, Set<Watch>>();
   /** The fields that the watched queries select of each summary. */
   readonly summaryFields = new Map<ModelList, readonly Selected[]>();
+  /** The summaries of the rows that have pending edits. */
+  readonly optimisticSummaries = new Set<ModelList>();
   /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
   readonly levels = new Map<ModelList | string, Set<unknown>>();
   readonly #sites = new Map<Follower<Values>, WatchedSite[]>();
@@ -106,10 +108,15 @@ export class ModelDemand implements Demand<Values> {
     if (summary.length > 0) {
       const list = this.#addList({ ...walk, summary }, summarySpecOf(spec), {});
       this.summaryFields.set(list, [...(this.summaryFields.get(list) ?? []), ...summary]);
+      if (walk.isEdited) this.optimisticSummaries.add(list);
     }
     if (!selectsRows(fields)) return;
     const list = this.#addList(walk, spec, detailsOf(fields));
-    const below = (...keys: string[]) => ({ ...walk, path: [...walk.path, ...keys] });
+    const below = (...keys: string[]) => ({
+      ...walk,
+      path: [...walk.path, ...keys],
+      isEdited: false,
+    });
     this.#addRows(walk, list, []);
     for (const nodes of named(fields, 'nodes')) this.#addRows(below(nodes.key), list, nodes.fields);
     for (const edges of named(fields, 'edges'))
@@ -152,12 +159,13 @@ export class ModelDemand implements Demand<Values> {
     this.records.add(record);
     const view = this.#data.view(record);
     if (!view) return;
+    const isEdited = walk.isEdited === true || this.#data.hasEdits(record);
     for (const { key, name, args, fields: inner, unsupplied } of fields) {
       const relation = model.relations.find((other) => other.name === name);
       const target = relation && this.#catalog.model(relation.model);
       if (!target) continue;
       const level = args['consistency'] ?? walk.level;
-      const nested = { ...walk, path: [...walk.path, key], id: record.id, level };
+      const nested = { ...walk, path: [...walk.path, key], id: record.id, level, isEdited };
       if (relation.kind === 'belongsTo')
         for (const id of [view[relation.field]].flat()) this.#addGet(nested, target, id, inner);
       else {
@@ -181,6 +189,8 @@ export class ModelDemand implements Demand<Values> {
 interface Walk extends WatchedSite {
   readonly isLive: boolean;
   readonly level: unknown;
+  /** Whether a record on the path from the nearest row has pending edits. */
+  readonly isEdited?: boolean;
   readonly progress: { isComplete: boolean };
 }
 

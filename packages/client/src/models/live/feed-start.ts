@@ -16,6 +16,8 @@ export interface FollowedPart extends Part {
   readonly follower: Follower<Values>;
 }
 
+type Records = ReadonlySet<RecordState<Values>>;
+
 /** A gateway's limit. */
 const maxHeld = 5_000;
 
@@ -39,11 +41,24 @@ export class FeedStart {
       if (value) this.held.set(fingerprintOf(value), value);
   }
 
+  /** Takes in the results of one message. A gateway has read its summaries before its records. */
+  accept(results: readonly { part: FollowedPart; result: unknown }[]): void {
+    const unchanged = new Set<RecordState<Values>>();
+    for (const { part, result } of results) {
+      const edges = membersOf(result)['edges'] as Values[] | undefined;
+      for (const sent of part.spec ? (edges ?? []).map(({ node }) => node) : [result]) {
+        const id = this.held.get(sent as string)?.['id'] as string | undefined;
+        if (id !== undefined) unchanged.add(this.#models.data.record(part.model.name, id));
+      }
+    }
+    for (const { part, result } of results) this.#acceptPart(part, result, unchanged);
+  }
+
   /**
    * Treats a part's result as a quorum read that started now, since the feed reports every later change. If the client
    * has learned something that may be newer, it ignores the result, and the engine reads the part.
    */
-  accept(part: FollowedPart, result: unknown): void {
+  #acceptPart(part: FollowedPart, result: unknown, unchanged: Records): void {
     const { follower } = part;
     const { data, demand } = this.#models;
     const restore = (sent: unknown) => (typeof sent === 'string' ? this.held.get(sent) : sent);
@@ -53,7 +68,7 @@ export class FeedStart {
     else if (follower.spec.isSummary) {
       const servesAll = distinctSites([part, ...demand.sitesOf(follower)]).length === 1;
       // A first count must name the pending writes, because no earlier one could stand in for it.
-      if (servesAll && follower.edge) this.#take(part, result, follower);
+      if (servesAll && follower.edge) this.#take(part, result, follower, unchanged);
     } else {
       const { edges: sent, pageInfo } = result as { edges: Values[]; pageInfo: unknown };
       const edges = sent.map(({ cursor, node }) => ({ cursor, node: restore(node) }));
@@ -71,7 +86,7 @@ export class FeedStart {
     return doubtedAt > this.#sentAt || (differs && changedAt > this.#sentAt);
   }
 
-  #take(part: Part, result: unknown, list?: ModelList): void {
+  #take(part: Part, result: unknown, list?: ModelList, unchanged?: Records): void {
     const { data } = this.#models;
     const last = list?.edge && data.confirmedRows(list).at(-1);
     const startedAt = data.tick();
@@ -81,6 +96,7 @@ export class FeedStart {
       { data: { p0: result } },
       {
         kind: 'quorum',
+        unchanged,
         // A count needs the true time, to find the writes that overlapped it.
         startedAt: list?.spec.isSummary ? this.#sentAt : startedAt,
         ...(list && { listOf: () => list }),

@@ -293,8 +293,10 @@ const listenersOf = (parts: readonly ListenedPart[]) =>
   new Set(usedOf(parts).map(({ listener }) => listener));
 
 function acceptStart(parts: readonly ListenedPart[], start: FeedStart, data: Values): void {
-  for (const [at, part] of parts.entries())
-    if (`p${at}` in data && !part.listener.observer.closed) start.accept(part, data[`p${at}`]);
+  const results = parts.flatMap((part, at) =>
+    `p${at}` in data && !part.listener.observer.closed ? { part, result: data[`p${at}`] } : [],
+  );
+  start.accept(results);
 }
 
 function restart(parts: readonly ListenedPart[]): void {
