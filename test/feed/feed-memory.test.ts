@@ -11,7 +11,7 @@ const itemOf = (cell) => ({ create: () => cell, size: 10_000, cells: [cell] });
 const queueIn = (memory) =>
   new EventQueue({ maxLength: 1_000, maxSize: Infinity }, () => undefined, memory);
 const cacheIn = (memory) => {
-  const limits = { maxKeys: 1_000, maxChars: Infinity, ignoreBeforeUs: 0 };
+  const limits = { maxKeys: 1_000, maxChars: Infinity, oldBeforeUs: 0 };
   return new SeenKeys({ ...limits, join, holders: () => ['r'], nowMs: () => 0, memory });
 };
 

@@ -41,6 +41,12 @@ export type ChangeEvent =
   /** Changes before `cursor` may have been missed, so the client should reread. The subscription continues. */
   | { readonly __typename: 'FeedGap'; readonly cursor: string; readonly reason: string };
 
+/** A state that a replica has logged, or the one that has replaced it. */
+export interface LoggedState extends Pick<Entry, 'key' | 'cell'> {
+  /** Undefined if an event is about to deliver the state. */
+  readonly toEntry: (() => Promise<Entry>) | undefined;
+}
+
 /**
  * Takes at most one of `key`, `keys`, `prefix` and `from`/`to`. With none, the subscription covers the whole keyspace.
  * With `index`, it covers the entries that `find` selects, and `prefix`, `from` and `to` apply to values, not to keys.
@@ -79,6 +85,11 @@ export interface ChangesArguments {
   readonly reportsSkipped?: boolean | 'once';
   /** The version of the schema that a typed subscriber starts with. It gets a bookmark whenever the version changes. */
   readonly schemaVersion?: number | undefined;
+  /**
+   * For the lookups of access rules: called whenever a replica logs a selected key, which can bring a write to a quorum.
+   * Writes from before the subscription may then cause no event. Not for an index.
+   */
+  readonly onLogged?: (state: LoggedState) => void;
   /** The levels that the caller's quota allows. Default: all. */
   readonly allowedLevels?: readonly LevelName[] | undefined;
 }

@@ -66,6 +66,11 @@ export class AttemptLinker {
   }
 }
 
+/** Returns whether an idempotency record that the cell lacks could hide one of its writes. */
+export function mayHaveDuplicates({ siblings }: Cell): boolean {
+  return siblings.length > 1 && siblings.some((version) => attemptsIn(version).length > 0);
+}
+
 function attemptsIn(version: Sibling): readonly (readonly [writeId: string, dot: Dot])[] {
   const { writeId, overtook = [], overtookAt = [] } = version;
   const dot = version.earlier?.[0] ?? version.dot;

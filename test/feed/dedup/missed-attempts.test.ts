@@ -93,10 +93,12 @@ test.each([
         await there.store.get(caller, at, { replicas: replicas - 1 });
         await world.sleep(8_000);
         expect(status()).toEqual(Array(2).fill({ hasValue: true, isStalled: true }));
+        const resumed = await watch(there, { index: null, equal: null, after: plain.cursor });
+        await world.sleep(1);
+        expect(resumed.reasons).toEqual([expect.stringContaining('repair')]);
+        await resumed.close();
         if (returning === 0) minters[0].recover();
         else world.network.heal();
-        await world.sleep(8_000);
-        if (returning === 0) await there.store.get(caller, at, { level: 'ALL' });
         await world.sleep(8_000);
         expect(status()).toEqual(Array(2).fill({ hasValue: false, isStalled: false }));
       },
@@ -129,7 +131,7 @@ function swap(cell, incarnation, ...changes) {
 
 function lastValues(rows, { merges = false, linker = new AttemptLinker() } = {}) {
   const seen = new SeenKeys({
-    ...{ join, holders: () => [], maxKeys: 9, maxChars: 1e6, ignoreBeforeUs: 0, nowMs: () => 0 },
+    ...{ join, holders: () => [], maxKeys: 9, maxChars: 1e6, oldBeforeUs: 0, nowMs: () => 0 },
     link: (cell) => linker.link(cell, { merges }),
   });
   const { cell } = rows.flatMap((cell) => seen.offer('', 'x', { cell }).emissions ?? []).at(-1);

@@ -15,7 +15,7 @@ const options = {
   holders: () => ['A', 'B', 'C'],
   maxKeys: 100,
   maxChars: 1_000_000,
-  ignoreBeforeUs: 0,
+  oldBeforeUs: 0,
   nowMs: () => 0,
 };
 const [v1, v2, v3] = chain('a', ['v1', 'v2', 'v3'], 1000) as [Cell, Cell, Cell];
@@ -139,14 +139,14 @@ describe('SeenKeys', () => {
     ).toEqual(['x=v2(1)', 'y=w(1)', 'x?']);
   });
 
-  test('ignores writes that predate the subscription', () => {
-    const seen = new SeenKeys({ ...options, ignoreBeforeUs: 1_500 });
+  test('looks up writes that predate the subscription', () => {
+    const seen = new SeenKeys({ ...options, oldBeforeUs: 1_500 });
     expect(
       transcript(seen, [
         ['A', 'x', v1],
         ['A', 'y', other],
       ]),
-    ).toEqual(['y=w(1)']);
+    ).toEqual(['x?', 'y=w(1)']);
   });
 
   test('counts warm-up reports as delivered and as confirmations', () => {

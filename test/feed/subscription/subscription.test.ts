@@ -13,7 +13,7 @@ async function subscribed(need: number, options = {}) {
   const replicas = ['A', 'B', 'C'];
   const position = { incarnation: 'i', seen: '1:1:' };
   const clock = { nowMs: () => 10, monotonicMs: () => 0 };
-  const bounds = { maxKeys: 10, maxChars: 1000, ignoreBeforeUs: 0 };
+  const bounds = { maxKeys: 10, maxChars: 1000, oldBeforeUs: 0 };
   const seen = new SeenKeys({
     join,
     need: need > 1 ? () => need : undefined,

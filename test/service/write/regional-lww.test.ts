@@ -116,7 +116,7 @@ test('the merge is commutative, associative and idempotent, also through storage
 });
 
 test('a subscriber gets the write that a retry had displaced, and nothing for a final rank', () => {
-  const limits = { maxKeys: 10, maxChars: 10_000, ignoreBeforeUs: 0 };
+  const limits = { maxKeys: 10, maxChars: 10_000, oldBeforeUs: 0 };
   const seen = new SeenKeys({ ...limits, join, holders: () => ['r'], nowMs: () => 0 });
   const offer = ({ siblings, context }) =>
     seen

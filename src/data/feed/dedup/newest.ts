@@ -31,11 +31,13 @@ export function newestTimeUs(cell: Cell): number {
 }
 
 /**
- * Like `newestTimeUs`, but counts a transaction's write from the round that stored it. The write has the time of its
- * prepare, and an outage can delay its finish by any amount.
+ * Like `newestTimeUs`, but counts a consensus version from the last round that stored it. A transaction's write has the
+ * time of its prepare, and an outage can delay its finish by any amount.
  */
 export function storedAtUs(cell: Cell): number {
   const register = registerOf(cell);
-  const finishedUs = register?.transaction === undefined ? 0 : ballotTimeUs(register.dot.counter);
-  return Math.max(newestTimeUs(cell), finishedUs);
+  if (!register) return newestTimeUs(cell);
+  // With a leader, the round's own ballot has the time of the previous round, which reserved it.
+  const ballot = Math.max(register.dot.counter, register.reserves?.ballot ?? 0);
+  return Math.max(newestTimeUs(cell), ballotTimeUs(ballot));
 }

@@ -1,4 +1,4 @@
-import { emptyCell, type Cell } from '../../../replication/causality/cell.ts';
+import { emptyCell, type Cell, type Sibling } from '../../../replication/causality/cell.ts';
 import { deletedAtMs } from '../../../replication/causality/deleted-at.ts';
 import { hasCandidates, hasSameWinner } from '../../../replication/causality/provisional.ts';
 import { covers, includes } from '../../../replication/causality/version-vector.ts';
@@ -37,8 +37,8 @@ export interface SeenKeysOptions {
   readonly maxKeys: number;
   /** The limit on cached values across all keys, in UTF-16 code units. */
   readonly maxChars: number;
-  /** Versions written before this time (µs since 1970) predate the subscription and are ignored. */
-  readonly ignoreBeforeUs: number;
+  /** Versions written before this time (µs since 1970) predate the subscription, so only a repair logs them. */
+  readonly oldBeforeUs: number;
   /** See `FeedCursor.unsentUs`. It is Infinity for a new subscription. Default: 0. */
   readonly unsentUs?: number;
   /** The wall clock that decides expiry. */
@@ -53,10 +53,10 @@ export interface Emission {
 
 export type OfferResult =
   | { readonly kind: 'emit'; readonly emissions: readonly Emission[] }
-  /** The state is already known, predates the subscription, or is not confirmed yet. */
+  /** The state is already known, or is not confirmed yet. */
   | { readonly kind: 'nothing' }
-  /** A newer state may have been emitted and evicted, so the caller must read the key's current state. */
-  | { readonly kind: 'lookup' };
+  /** The client may have a newer state, so the caller must read the key's current one. See `oldBeforeUs` for `isOld`. */
+  | { readonly kind: 'lookup'; readonly isOld?: true };
 
 export interface ReplicaReport {
   readonly cell: Cell;
@@ -242,7 +242,7 @@ export class SeenKeys {
     // A later state may have been emitted and evicted.
     const mayBeEvicted = expiredAtUs <= this.#horizonUs || this.#evictedKeys.has(key);
     if (!existing && !isWarmUp && !isAfterLookup && mayBeEvicted) return { kind: 'lookup' };
-    if (!existing && expiredAtUs < this.#options.ignoreBeforeUs) return nothing;
+    if (!existing && expiredAtUs < this.#options.oldBeforeUs) return nothing;
     const record = existing ?? createKeyState(cell);
     return this.#update(key, record, () => {
       const expiry = expiryStateOf(record);
@@ -279,7 +279,8 @@ export class SeenKeys {
     // skip it once the key has been emitted, because it would count as delivered without being sent.
     if (isWarmUp) return mayBeEvicted || existing?.isEmitted ? nothing : undefined;
     if (isAfterLookup || existing?.isEmitted) return undefined;
-    if (!existing && storedAtUs(cell) < this.#options.ignoreBeforeUs) return nothing;
+    if (!existing && storedAtUs(cell) < this.#options.oldBeforeUs)
+      return { kind: 'lookup', isOld: true };
     const isBehind = existing !== undefined && this.#mayRegress(key, existing, cell);
     return mayBeEvicted || isBehind ? { kind: 'lookup' } : undefined;
   }
@@ -321,6 +322,20 @@ export class SeenKeys {
   /** Returns whether a report of the key still waits for confirmation. */
   hasPending(key: string): boolean {
     return (this.#records.get(key)?.pending.length ?? 0) > 0;
+  }
+
+  /** Returns whether a pending write may never be confirmed, because its earlier reports are from before the horizon. */
+  hasOldPending(key: string): boolean {
+    const record = this.#records.get(key);
+    if (!record?.pending.length) return false;
+    const { context, siblings } = record.confirmed;
+    if (!record.isEmitted && context.size === 0) return false;
+    const isOld = ({ dot, writeId, writtenAtUs, isPlaceholder }: Sibling): boolean =>
+      writtenAtUs <= Math.max(this.#horizonUs, this.#options.oldBeforeUs) &&
+      !isPlaceholder &&
+      !covers(context, dot) &&
+      !siblings.some((known) => known.writeId === writeId);
+    return record.pending.some(({ cell }) => cell.siblings.some(isOld));
   }
 
   /** Returns the number of replicas that must report a state of the key. */

@@ -8,8 +8,8 @@ export interface FeedCursor {
   readonly createdAtMs: number;
   readonly epoch: number;
   /**
-   * When the original subscription started, carried across resumptions. Changes written well before this are never
-   * delivered.
+   * When the original subscription started, carried across resumptions. Changes written well before this count as
+   * repairs.
    */
   readonly subscribedAtMs: number;
   /**
@@ -22,7 +22,7 @@ export interface FeedCursor {
    * sent, because a replica had logged it before the original subscription started. Older releases leave it out.
    */
   readonly unsentUs?: number | undefined;
-  /** Live queries only: from this time (ms since 1970), a key may have left through an expiry that no log records. */
+  /** From this time (ms since 1970), a resume needs a gap, as for an expiry that no log records. */
   readonly staleAtMs?: number;
   readonly points: ReadonlyMap<string, ResumePoint>;
 }

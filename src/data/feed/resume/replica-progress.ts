@@ -47,6 +47,7 @@ export const gapReasons: Readonly<Record<string, string>> = {
   unread: 'A key changed, but too few replicas responded to read its current state.',
   backlog: 'Too much changed in the keyspace for the live query to catch up.',
   expired: 'Entries of the live query may have expired.',
+  repaired: 'A repair of the replicas may have changed some keys.',
   behind:
     'Older states may follow: a state that was already delivered may have been erased, or may exist only on a replica that is unavailable or no longer owns the key.',
 };

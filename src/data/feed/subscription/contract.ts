@@ -72,11 +72,14 @@ export interface LookupResult {
 }
 
 /** Returns the key of `gapReasons` for the gap with which a subscription must start, if any. */
-export function openingGap(options: CommonOptions): string | undefined {
+export function openingGap(
+  options: CommonOptions & { readonly selector: Selector },
+): string | undefined {
   const { holders, after, replacement, hasMovedSince, foreignGap = 'foreign' } = options;
   if (replacement) return replacement;
   if (!after) return undefined;
-  if ((after.staleAtMs ?? Infinity) <= options.clock.nowMs()) return 'expired';
+  if ((after.staleAtMs ?? Infinity) <= options.clock.nowMs())
+    return options.selector.selections ? 'expired' : 'repaired';
   if (!options.readsFormerLogs && hasMovedSince(after.epoch)) return 'moved';
   return holders.replicas.some((replica) => after.points.has(replica)) ? undefined : foreignGap;
 }
@@ -95,6 +98,12 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly seen: SeenKeys;
   /** See `ChangesArguments.reportsSkipped`. */
   readonly reportsSkipped?: boolean | 'once' | undefined;
+  /** See `ChangesArguments.onLogged`. */
+  readonly onLogged?: ((key: string, cell: Cell, hasEvent: boolean) => void) | undefined;
+  /** The keyspace's part of `UnjoinedKeys`. Set at ONE, if a retry can be minted twice. */
+  readonly unjoined?:
+    | { track(key: string, reported: Cell, sent: Cell): boolean; hasAny(): boolean }
+    | undefined;
   readonly limits: SubscriptionLimits;
   /** Called when the client consumes the message. `seenMs` is when the message was queued, in monotonic time. */
   readonly toEvent: (message: FeedMessage, seenMs?: number) => T | Promise<T>;

@@ -31,6 +31,7 @@ import type { MoveHistory } from '../keyspaces/moves.ts';
 import { readMatches, readSnapshot } from './snapshot.ts';
 import { MergeHistory } from '../dedup/merge-history.ts';
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
+import type { UnjoinedKeys } from '../dedup/unjoined-keys.ts';
 import { SeenKeys } from '../dedup/seen-keys.ts';
 import {
   cursorBinding,
@@ -43,7 +44,7 @@ import { transactionOf } from '../transaction-of.ts';
 import { Subscription } from './subscription.ts';
 import type { CommonOptions, Replacement, SubscriptionOptions } from './contract.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
-import { reachesEnough } from './stall-watch.ts';
+import { canMintTwice, reachesEnough } from './stall-watch.ts';
 import type { Cell } from '../../../replication/causality/cell.ts';
 
 export interface SharedFeedState {
@@ -51,6 +52,7 @@ export interface SharedFeedState {
   readonly settings: FeedSettings;
   readonly memory: FeedMemory;
   readonly linker: AttemptLinker;
+  readonly unjoined: UnjoinedKeys;
   readonly hub: Hub;
   /** Tails only this region's replicas, so that no event waits for a read of a distant log. */
   readonly localHub: Hub;
@@ -178,7 +180,7 @@ function createSeen(
     maxKeys: settings.maxKeys,
     maxChars: settings.maxChars,
     // Allow for writes in flight and for clock skew.
-    ignoreBeforeUs: acceptsAnyAge ? 0 : (subscribedAtMs - settings.skewMs) * 1000,
+    oldBeforeUs: acceptsAnyAge ? 0 : (subscribedAtMs - settings.skewMs) * 1000,
     unsentUs: after ? (after.unsentUs ?? 0) : Infinity,
     nowMs: () => deps.clock.nowMs(),
   });
@@ -204,7 +206,8 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
   const [seen, lookup] = [createSeen(shared, parts), lookupOf(shared, parts)];
   const snapshot = args.snapshot ? () => readSnapshot(reading) : undefined;
   const { reportsSkipped } = args;
-  const options = { ...common, selector, toEvent, limits, reportsSkipped, seen, lookup, snapshot };
+  const base = { ...common, ...observersOf(shared, parts) };
+  const options = { ...base, selector, toEvent, limits, reportsSkipped, seen, lookup, snapshot };
   if (!selections) return new Subscription(options);
   const { queries, catchUpLimiter } = common.hub;
   const { merges, mintsDots } = policies[keyspace.conflicts];
@@ -231,6 +234,27 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
     const route = queries.open(subscriber, { ...selector, selections, merges });
     return new LiveQuery({ ...query, route }, owner);
   });
+}
+
+function observersOf(
+  { deps: { clock }, unjoined }: SharedFeedState,
+  { args: { onLogged }, keyspace, level, latest }: Parts,
+): Pick<SubscriptionOptions<ChangeEvent>, 'onLogged' | 'unjoined'> {
+  const notify = (key: string, cell: Cell, hasEvent: boolean): void => {
+    const convert = async () =>
+      withPauses(clock, () => toEntry(latest(), key, { cell, nowMs: clock.nowMs() }));
+    onLogged?.({ key, cell, toEntry: hasEvent ? undefined : convert });
+  };
+  return {
+    onLogged: onLogged && notify,
+    unjoined:
+      level === 'ONE' && canMintTwice(keyspace)
+        ? {
+            track: (...report) => unjoined.track(latest(), ...report),
+            hasAny: () => unjoined.hasAnyIn(keyspace),
+          }
+        : undefined,
+  };
 }
 
 function lookupOf({ deps, settings }: SharedFeedState, parts: Parts) {

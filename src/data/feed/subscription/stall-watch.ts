@@ -39,6 +39,10 @@ export class StallWatch {
   }
 }
 
+export function canMintTwice({ conflicts, replication }: Keyspace): boolean {
+  return policies[conflicts].mintsDots && replication !== 'LEADER';
+}
+
 /**
  * Returns whether the live replicas can confirm a change of each key. At ONE, they must include one of each majority,
  * and one of any two that may have minted attempts of the same write (see `AttemptLinker`).
@@ -49,7 +53,7 @@ export function reachesEnough(
   isLive: (replica: string) => boolean,
 ): boolean {
   if (replicas.every(isLive)) return true;
-  const mints = policies[keyspace.conflicts].mintsDots && keyspace.replication !== 'LEADER';
+  const mints = canMintTwice(keyspace);
   const regional = level === 'EACH_QUORUM' ? layouts.flat(2).map((one) => one.replicas) : [];
   return [...groups, ...regional].every((group) => {
     const followed = group.filter((id) => replicas.includes(id));

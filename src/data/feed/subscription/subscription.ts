@@ -24,6 +24,7 @@ import {
 } from './contract.ts';
 import type { LiveQuery, QueryOwner } from '../query/live-query.ts';
 import type { Concern } from '../hub/query-router.ts';
+import { RepairBudget } from './repair-budget.ts';
 import { StallWatch } from './stall-watch.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
 
@@ -65,6 +66,8 @@ export class Subscription<T> implements Subscriber {
   /** The latest cursor that was built. It is from before the report that is being handled. */
   #lastCursor: FeedCursor | undefined;
   readonly #stalls: StallWatch;
+  /** Created on demand. */
+  #budget: RepairBudget | undefined;
 
   constructor(
     options: SubscriptionOptions<T>,
@@ -302,11 +305,45 @@ export class Subscription<T> implements Subscriber {
       return undefined;
     }
     if (this.#query) return this.#applyToQuery(this.#query, step, isPast);
-    const { seen } = this.#options;
-    const result = seen.offer(step.replica, step.change.key, step.change);
-    if (result.kind === 'lookup') return this.#lookUp(step);
-    this.#emitOffered(step, result);
+    const { seen, onLogged } = this.#options;
+    const { change } = step;
+    const result = seen.offer(step.replica, change.key, change);
+    if (onLogged && !change.isLock) {
+      const cell = withoutIntent(change.cell);
+      const sent = seen.hasEmitted(change.key, cell) ? seen.lastEmitted(change.key) : undefined;
+      onLogged(change.key, sent ?? cell, result.kind === 'emit');
+    }
+    return this.#applyOffered(step, result);
+  }
+
+  #applyOffered(
+    step: FeedStep & { kind: 'change' },
+    result: OfferResult,
+  ): Promise<void> | undefined {
+    const { seen, onLogged, subscribedAtMs } = this.#options;
+    const { key, cell } = step.change;
+    if (result.kind === 'lookup') {
+      const isHandled = onLogged && newestTimeUs(cell) < subscribedAtMs * 1000;
+      if (!isHandled && (!result.isOld || this.#repairs.take())) return this.#lookUp(step);
+      this.#progress.advance(step);
+    } else if (!onLogged && seen.hasOldPending(key)) {
+      // No cursor may pass the report before the lookup has ended.
+      if (result.kind === 'emit') this.#emitOffered({ ...step, early: true }, result);
+      return this.#lookUp(step);
+    } else this.#emitOffered(step, result);
     return undefined;
+  }
+
+  get #repairs(): RepairBudget {
+    return (this.#budget ??= new RepairBudget(this.#options.clock, () =>
+      this.#emitGap('repaired'),
+    ));
+  }
+
+  #trackJoin({ key, cell }: Change): void {
+    const { seen, unjoined } = this.#options;
+    const sent = unjoined && seen.lastEmitted(key);
+    if (sent && !unjoined.track(key, cell, sent)) this.#repairs.requireGap();
   }
 
   #applyToQuery(query: LiveQuery, step: FeedStep & { kind: 'change' }, isPast: boolean) {
@@ -314,6 +351,7 @@ export class Subscription<T> implements Subscriber {
     const report = (concern: Concern): void => {
       this.#progress.advance(step);
       if (!this.queue.closed) query.report(replica, change, concern, isPast);
+      this.#trackJoin(change);
     };
     const concern = withPauses(this.#options.clock, () => query.concernOf(change));
     if (concern instanceof Promise) return concern.then(report, () => this.#emitGap('unread'));
@@ -324,6 +362,7 @@ export class Subscription<T> implements Subscriber {
   #emitOffered(step: FeedStep & { kind: 'change' }, result: OfferResult): void {
     const { replica, early, change } = step;
     const emissions = result.kind === 'emit' ? result.emissions : [];
+    this.#trackJoin(change);
     // An early report may help confirm a state later, and no resume point leads back to it.
     if (early && this.#options.seen.needsConfirmation)
       this.#progress.raiseHorizon(newestTimeUs(change.cell));
@@ -456,6 +495,7 @@ export class Subscription<T> implements Subscriber {
   #close(): void {
     this.#cancelBookmark?.();
     this.#stalls.close();
+    this.#budget?.close();
     this.#query?.close();
     this.#options.hub.detach(this);
     this.#options.seen.close();
@@ -478,6 +518,15 @@ export class Subscription<T> implements Subscriber {
       dispatched: (replica) =>
         isIdle && replica !== exactReplica ? hub.dispatchedPosition(replica) : undefined,
     });
-    return this.#query?.holdBack(this.#lastCursor) ?? this.#lastCursor;
+    const cursor = this.#query?.holdBack(this.#lastCursor) ?? this.#lastCursor;
+    return this.#awaitsRepair() ? { ...cursor, staleAtMs: 0 } : cursor;
+  }
+
+  /** Returns true if a subscription that resumed elsewhere would not know of a key that is still to be read. */
+  #awaitsRepair(): boolean {
+    const { unjoined, reachesEnough } = this.#options;
+    return (
+      this.#budget?.isGapDue || (unjoined !== undefined && !reachesEnough() && unjoined.hasAny())
+    );
   }
 }

@@ -1,4 +1,4 @@
-import type { ChangeEvent, Feed } from '../../../data/feed/change-event.ts';
+import type { ChangeEvent, Feed, LoggedState } from '../../../data/feed/change-event.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -26,6 +26,8 @@ interface Report {
   missedAtMs: number;
 }
 
+type Subscribe = (onLogged: (state: LoggedState) => void) => ReturnType<Feed['subscribe']>;
+
 /** The states that a key has had between two polls. Undefined stands for states that are not known. */
 export type StatesOf = (key: string) => readonly LookupResult[] | undefined;
 
@@ -40,9 +42,11 @@ export class ChangeHints {
   /** True while the feed reaches too few replicas. It reports the missed changes afterward. */
   isStalled = false;
   readonly #clock: Clock;
-  readonly #subscribe: () => ReturnType<Feed['subscribe']>;
+  readonly #subscribe: Subscribe;
   /** Oldest first. */
   readonly #changes = new Map<string, Report>();
+  /** The last time that any replica logged each key, with or without an event. Oldest first. */
+  readonly #logged = new Map<string, Omit<Report, 'missedAtMs'>>();
   /** Null for a key whose states did not fit. */
   #states = new Map<string, LookupResult[] | null>();
   #taken: readonly StatesOf[] = [];
@@ -55,7 +59,7 @@ export class ChangeHints {
   #retryAtMs = Infinity;
   #isClosed = false;
 
-  constructor(clock: Clock, subscribe: () => ReturnType<Feed['subscribe']>) {
+  constructor(clock: Clock, subscribe: Subscribe) {
     this.#clock = clock;
     this.#subscribe = subscribe;
     this.started = new Promise((resolve) => void this.#follow(resolve));
@@ -71,6 +75,10 @@ export class ChangeHints {
     for (const [key, { atMs, missedAtMs }] of this.#changes) {
       if (nowMs - atMs < retentionMs) break;
       if (nowMs - missedAtMs >= retentionMs) this.#changes.delete(key);
+    }
+    for (const [key, { atMs }] of this.#logged) {
+      if (nowMs - atMs < retentionMs) break;
+      this.#logged.delete(key);
     }
     // The changes since the last reread were not reported.
     if (nowMs >= this.#retryAtMs) void this.#follow(() => (this.#hasLostStates ||= this.isLive));
@@ -91,13 +99,16 @@ export class ChangeHints {
     const { key, readMs, expiresAtMs } = lookup;
     const ageMs = this.#clock.monotonicMs() - readMs;
     if (readMs < this.#completeSinceMs) return ageMs > rereadMs.withoutFeed;
-    const changedAtMs = this.#changes.get(key)?.atMs ?? -Infinity;
+    const changedAtMs = Math.max(
+      this.#changes.get(key)?.atMs ?? -Infinity,
+      this.#logged.get(key)?.atMs ?? -Infinity,
+    );
     const hasExpired = expiresAtMs <= this.#clock.nowMs();
     const maxAgeMs = this.#lacksReport(lookup) ? rereadMs.withoutFeed : rereadMs.withFeed;
     return readMs < changedAtMs + replicationMs || hasExpired || ageMs > maxAgeMs;
   }
 
-  /** A write can stay on one replica for long, and the feed does not report it again when it reaches a quorum. */
+  /** A write can stay on a minority for long, and any read that asks one of those replicas returns it. */
   #lacksReport({ key, writeIds }: Lookup): boolean {
     const report = this.#changes.get(key);
     if (!report || report.atMs < this.#completeSinceMs || report.writeIds === writeIds)
@@ -131,7 +142,7 @@ export class ChangeHints {
   async #follow(onAttempt: () => void): Promise<void> {
     this.#retryAtMs = Infinity;
     try {
-      this.#events = await this.#subscribe();
+      this.#events = await this.#subscribe((state) => this.#onLogged(state));
       if (this.#isClosed) this.close();
       this.#completeSinceMs = this.#clock.monotonicMs();
       onAttempt();
@@ -159,6 +170,20 @@ export class ChangeHints {
     const writeIds = detached(writeIdsOf(event.entry));
     this.#changes.set(key, { atMs: nowMs, writeIds, missedAtMs: nowMs });
     this.#lastChangeMs = nowMs;
+  }
+
+  /** The replica may complete the quorum of a write that had its event long ago, or never. */
+  #onLogged(state: LoggedState): void {
+    const [key, writeIds] = [detached(state.key), detached(writeIdsOf(state))];
+    const atMs = (this.#lastChangeMs = this.#clock.monotonicMs());
+    const last = this.#logged.get(key);
+    this.#logged.delete(key);
+    this.#logged.set(key, { atMs, writeIds });
+    if (last?.writeIds === writeIds && atMs - last.atMs < replicationMs) return;
+    state.toEntry?.().then(
+      (entry) => this.#keepState(entry),
+      () => this.#states.set(key, null),
+    );
   }
 
   #keepState(entry: Entry): void {

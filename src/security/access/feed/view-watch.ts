@@ -161,9 +161,9 @@ class KeyspacePoll {
     let hints = this.#hints.get(id);
     if (hints) return hints;
     const { tenant } = this.#keyspace;
-    const subscribe = () =>
-      this.#feed.subscribe({ tenant }, { keyspace, key, reportsSkipped: true });
-    hints = new ChangeHints(this.#deps.coordinator.clock, subscribe);
+    hints = new ChangeHints(this.#deps.coordinator.clock, (onLogged) =>
+      this.#feed.subscribe({ tenant }, { keyspace, key, reportsSkipped: true, onLogged }),
+    );
     this.#hints.set(id, hints);
     return hints;
   }

@@ -228,7 +228,7 @@ function toLookup(entry: Entry, readMs: number): Lookup {
   };
 }
 
-export function writeIdsOf({ cell }: Entry): string {
+export function writeIdsOf({ cell }: Pick<Entry, 'cell'>): string {
   return unreplacedVersions(cell)
     .map(({ writeId }) => writeId)
     .join();

@@ -1,0 +1,120 @@
+import type { Cancel } from '../../../base/runtime/clock.ts';
+import { detached } from '../../../base/runtime/detached.ts';
+import { mayHaveDuplicates } from '../../../replication/causality/attempt-linker.ts';
+import type { Cell } from '../../../replication/causality/cell.ts';
+import {
+  includes,
+  merge,
+  type VersionVector,
+} from '../../../replication/causality/version-vector.ts';
+import { refName } from '../../../replication/replica/cell-ref.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import type { FeedDeps } from '../feed-options.ts';
+import type { Hub } from '../hub/hub.ts';
+
+interface Unjoined {
+  readonly keyspace: Keyspace;
+  readonly key: string;
+  context: VersionVector;
+  /** False until the next check, because the replicas normally get each other's writes by then. */
+  isDue: boolean;
+  /** The replicas that were read without finding all of `context`. */
+  readFrom?: string | undefined;
+}
+
+const checkMs = 1_000;
+const [maxKeys, maxReadsPerCheck] = [10_000, 100];
+
+/**
+ * Repairs the keys whose subscribers at ONE have a join of states that no replica has reported. That join can show a
+ * write's first attempt although its retry was replaced. A replica that gets both logs the record that hides it.
+ */
+export class UnjoinedKeys {
+  readonly #deps: FeedDeps;
+  readonly #hub: Hub;
+  readonly #keys = new Map<string, Unjoined>();
+  #cancel: Cancel | undefined;
+
+  constructor(deps: FeedDeps, hub: Hub) {
+    this.#deps = deps;
+    this.#hub = hub;
+  }
+
+  /** Compares a report with the state that a subscriber has after it. Returns false if too many keys are waiting. */
+  track(keyspace: Keyspace, key: string, reported: Cell, sent: Cell): boolean {
+    const isUnjoined = !includes(reported.context, sent.context) && mayHaveDuplicates(sent);
+    if (!isUnjoined && this.#keys.size === 0) return true;
+    const name = refName({ tenant: keyspace.tenant, storageName: keyspace.storageName, key });
+    const known = this.#keys.get(name);
+    const { context } = sent;
+    if (!isUnjoined) {
+      if (known && includes(reported.context, known.context)) this.#keys.delete(name);
+    } else if (!known) {
+      if (this.#keys.size >= maxKeys) return false;
+      this.#keys.set(detached(name), { keyspace, key: detached(key), context, isDue: false });
+      this.#schedule();
+    } else if (!includes(known.context, context))
+      [known.context, known.readFrom] = [merge(known.context, context), undefined];
+    return true;
+  }
+
+  hasAnyIn({ tenant, storageName }: Keyspace): boolean {
+    return this.#keys
+      .values()
+      .some(({ keyspace }) => keyspace.tenant === tenant && keyspace.storageName === storageName);
+  }
+
+  close(): void {
+    this.#cancel?.();
+    this.#keys.clear();
+  }
+
+  #schedule(): void {
+    if (this.#keys.size > 0)
+      this.#cancel ??= this.#deps.clock.after(checkMs, () => void this.#check());
+  }
+
+  async #check(): Promise<void> {
+    const reads: Promise<void>[] = [];
+    const followed = this.#hub.replicas;
+    for (const [name, state] of [...this.#keys]) {
+      const holders = this.#deps.replicasOf(state.keyspace, state.key);
+      const live = holders.filter(
+        (id) => this.#hub.isLive(id) && this.#deps.canServe?.(id) !== false,
+      );
+      const canLearn = live.length > 1 && live.join() !== state.readFrom;
+      if (!holders.every((id) => followed.includes(id))) this.#keys.delete(name);
+      else if (state.isDue && canLearn && reads.length < maxReadsPerCheck)
+        reads.push(this.#repair(name, state, live, live.length === holders.length));
+      state.isDue = true;
+    }
+    await Promise.allSettled(reads);
+    this.#cancel = undefined;
+    this.#schedule();
+  }
+
+  /** A read writes its result back to the replicas that it has asked. */
+  async #repair(
+    name: string,
+    state: Unjoined,
+    live: readonly string[],
+    isAll: boolean,
+  ): Promise<void> {
+    const { store } = this.#deps;
+    const { keyspace, key, context } = state;
+    const caller = { tenant: keyspace.tenant };
+    // Keys whose reads keep failing must not starve the others.
+    this.#keys.delete(name);
+    this.#keys.set(name, state);
+    const current = await store.keyspace(caller, keyspace.name);
+    if (current?.storageName !== keyspace.storageName) return void this.#keys.delete(name);
+    const { entry } = await store.get(
+      caller,
+      { keyspace: keyspace.name, key },
+      isAll ? { level: 'ALL' } : { replicas: Math.min(live.length, current.replicationFactor) },
+    );
+    if (this.#keys.get(name)?.context !== context) return;
+    if (isAll || includes(entry.cell.context, context)) this.#keys.delete(name);
+    else state.readFrom = live.join();
+  }
+}
