@@ -87,6 +87,8 @@ export function createFakeNetwork(gateway) {
     /** The `quorate-consistency` header that a proxy adds: a level, or `{ read, write }`. */
     level: undefined,
     socketDelayMs: 5,
+    /** The time between the opening bookmark of a feed of keys and its backlog. */
+    catchUpMs: 0,
     /** Decides the fate of a request: `status`, an error's `code`, `requestMs`, `responseMs`, `isLost`. */
     fate: (_request) => ({}),
     /** The tenants whose tokens have the USER role, without any access rules. The others have ADMIN. */
@@ -202,6 +204,7 @@ export function createFakeNetwork(gateway) {
         this.feeds.set(id, follower);
         gateway.followers.add(follower);
         event({ __typename: 'FeedBookmark' });
+        if (network.catchUpMs) await sleep(network.catchUpMs);
         follower();
       }
 

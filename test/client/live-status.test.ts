@@ -89,6 +89,27 @@ test('a hook for keys is interrupted while its subscription is stalled', async (
   }
 });
 
+test.each([
+  ['a key', () => useEntry('merge', 'k')],
+  ['a range of keys', () => useRange('merge')],
+])('%s is live after a disconnect only once it shows what it missed', async (_, hook) => {
+  const page = await world.open(client, hook);
+  await pass(5_000);
+  world.network.cut();
+  await world.put('merge', 'k', { text: 'missed' });
+  Object.assign(world.network, {
+    isDown: false,
+    catchUpMs: 3_000,
+    fate: () => ({ responseMs: 500 }),
+  });
+  const shown = new Set();
+  for (let step = 0; step < 100; step++) {
+    await pass(100);
+    if (status.now.state === 'live') shown.add(JSON.stringify(page.now).includes('missed'));
+  }
+  expect([...shown]).toEqual([true]);
+});
+
 describe.each([
   '{ tasks { nodes { due } } }',
   '{ tasks { aggregate { max { due } } } }',

@@ -25,6 +25,13 @@ function push(edits: Record<string, string> = {}) {
   return `pushSchema(sdl: ${JSON.stringify(text)}, force: true) { version }`;
 }
 
+const renameParent = push({
+  'type Board': 'type Wall @renamed(from: "Board")',
+  ': Board': ': Wall',
+  "'Board'": "'Wall'",
+});
+const ignoreCase = push({ 'tag: String!': '$& @caseInsensitive' });
+
 const create = (id: string, rank: number, more = '') => `${id}: createTask(${more} input: {
   id: "${id}", boardId: "red", title: "${id}", tag: "${id}", rank: ${rank}, isSecret: ${id.endsWith('Secret')}
 }) { id }`;
@@ -48,10 +55,10 @@ const pages = {
 /** Each change, and the pages that it concerns. */
 // prettier-ignore
 const changes = [
-  ['a field starts to ignore case', push({ 'tag: String!': '$& @caseInsensitive' }), 'sorted offset filtered'],
+  ['a field starts to ignore case', ignoreCase, 'sorted offset filtered'],
   ['an indexed field is renamed', push({ '"rank"': '"place"', 'rank: Int!': 'place: Int! @renamed(from: "rank")' }), 'byBoard nested record'],
   ['the children are renamed', push({ 'type Task': 'type Todo @renamed(from: "Task")', TaskConnection: 'TodoConnection' }), 'sorted nested'],
-  ['the parent is renamed', push({ 'type Board': 'type Wall @renamed(from: "Board")', ': Board': ': Wall', "'Board'": "'Wall'" }), 'nested record'],
+  ['the parent is renamed', renameParent, 'nested record'],
   ['an index replaces another', push({ [byTitle]: '@index(name: "byTag", fields: ["tag"])' }), 'filtered planned byTitle'],
   ['a relation is removed', push({ [relation]: '' }), 'nested'],
   ['a range is deleted', 'deleteRange(keyspace: "Task", to: "a") { deleted }', 'offset filtered nested'],
@@ -74,6 +81,7 @@ function openPage(world, driver, name: string) {
     shown = result;
   });
   return {
+    browser,
     close: () => browser.client.stop(),
     /** A query that has become invalid must show the gateway's error. */
     async check() {
@@ -84,16 +92,14 @@ function openPage(world, driver, name: string) {
         variables: {},
       });
       const actual = textOf([browser.status.state, shown.error?.message ?? shown.data]);
-      const expected = textOf([
-        errors ? browser.status.state : 'live',
-        errors?.[0].message ?? data,
-      ]);
+      const expected = textOf([errors ? 'interrupted' : 'live', errors?.[0].message ?? data]);
       if (actual !== expected) driver.report(`${name} shows ${actual} instead of ${expected}`);
     },
   };
 }
 
-test.each(changes)("a user's open pages equal fresh queries after %s", async (_, change, names) => {
+/** `mutate` waits for as long as a page may take to notice a push, and to read again. */
+async function simulate(body) {
   async function setup(world) {
     const driver = new SimulatedDriver(world);
     const mutate = async (fields: string) => {
@@ -104,22 +110,78 @@ test.each(changes)("a user's open pages equal fresh queries after %s", async (_,
         variables: {},
       });
       if (errors) throw new Error(errors[0].message);
-      await world.sleep(5_000);
+      await world.sleep(2_500);
     };
     for (const fields of [push(), records]) await mutate(fields);
-    const open = names.split(' ').map((name) => openPage(world, driver, name));
-    await world.sleep(5_000);
-    await mutate(change);
-    // A quiet page learns of a push with its next bookmark.
-    await world.sleep(30_000);
-    for (const page of open) await page.check();
-    for (const fields of [laterWrites, create('z', 9)]) {
-      await mutate(fields);
-      for (const page of open) await page.check();
-    }
-    for (const page of open) page.close();
+    await body({ world, driver, mutate });
   }
   const scenario = { ...livePages, vary: undefined, setup, check: () => [] };
   const { violations } = await runScenario(scenario, { seed: 1, script: async () => undefined });
   expect(violations).toEqual([]);
-});
+}
+
+test.each(changes)("a user's open pages equal fresh queries after %s", (_, change, names) =>
+  simulate(async ({ world, driver, mutate }) => {
+    const open = names.split(' ').map((name) => openPage(world, driver, name));
+    await world.sleep(5_000);
+    for (const fields of [change, laterWrites, create('z', 9)]) {
+      await mutate(fields);
+      if (fields.includes('ttlSeconds')) await world.sleep(5_000);
+      for (const page of open) await page.check();
+    }
+    for (const page of open) page.close();
+  }),
+);
+
+test.each(['USER', 'ADMIN'])('a quiet filter of the role %s has a gap after a push', (role) =>
+  simulate(async ({ world, driver, mutate }) => {
+    const principal = { tenant, role, claims: { sub: 'ada' } };
+    const document = 'subscription { tasksChanged(where: { tag: { lt: "c" } }) { __typename } }';
+    const gaps = world.gateways.map(() => 0);
+    for (const [at, gateway] of world.gateways.entries())
+      driver.apiOf(gateway).subscribe({ principal, document, variables: {} }, ({ data }) => {
+        if (data.tasksChanged.__typename === 'FeedGap') gaps[at]++;
+      });
+    await world.sleep(5_000);
+    await mutate(push({ 'type Board': 'type Other @model { id: ID!  name: String } $&' }));
+    if (gaps.some(Boolean)) driver.report(`an unrelated push caused the gaps ${gaps}`);
+    await mutate(ignoreCase);
+    if (gaps.includes(0)) driver.report(`the gateways sent the gaps ${gaps}`);
+  }),
+);
+
+test.each([
+  ['byTitle', byTitle],
+  ['nested', relation],
+])('the page %s recovers when the push that made it invalid is undone', (name, removed) =>
+  simulate(async ({ world, driver, mutate }) => {
+    const page = openPage(world, driver, name);
+    await world.sleep(5_000);
+    for (const fields of [push({ [removed]: '' }), laterWrites, push(), create('A', -3)]) {
+      await mutate(fields);
+      // A page without a subscription polls the schema.
+      await world.sleep(15_000);
+      await page.check();
+    }
+    page.close();
+  }),
+);
+
+test('a page is interrupted until it can load the models of a push', () =>
+  simulate(async ({ world, driver, mutate }) => {
+    const { browser, check, close } = openPage(world, driver, 'record');
+    await world.sleep(5_000);
+    const { fetch } = browser;
+    browser.fetch = (path, init) =>
+      init.body.includes('QuorateModels')
+        ? Promise.reject(new TypeError('fetch failed'))
+        : fetch.call(browser, path, init);
+    await mutate(renameParent);
+    if (browser.status.state === 'live') driver.report('the outdated page is live');
+    await world.sleep(8_000);
+    if (browser.status.state !== 'interrupted') driver.report('the page reports no error');
+    browser.fetch = fetch;
+    await world.sleep(10_000);
+    await check();
+    close();
+  }));

@@ -1,7 +1,9 @@
 import { gql } from '@apollo/client';
+import { useSuspenseQuery } from '@apollo/client/react';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { livenessOf } from '../../../packages/client/src/sync/live-status.ts';
-import { createTypedWorld, mutations, sdl } from '../typed-world.ts';
+import { createFakeGateway } from '../fake-gateway.ts';
+import { createTypedWorld, idsOf, mutations, sdl } from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
 
 let world, client;
@@ -78,4 +80,43 @@ test('a stored cache has the current list, and not the one that a push has repla
   const next = world.connect();
   next.cache.restore(client.cache.extract());
   expect(next.readQuery({ query: gql(text) })).toEqual(page.now.data);
+});
+
+test.each([
+  ['ignores case', sdl.replace('title: String', '$& @caseInsensitive'), 'ab'],
+  ['renames the index', sdl.replaceAll('byProject', 'byParent'), 'GRAPHQL_VALIDATION_FAILED'],
+])('useSuspenseQuery follows a push that %s, and its reversal', async (_, pushed, expected) => {
+  const query = gql('{ list: tasksByProject(where: { title: { eq: "x" } }) { nodes { id } } }');
+  const update = (id, title) => world.run('ann', mutations.update, { id, input: { title } });
+  const page = world.show(client, () => useSuspenseQuery(query, { errorPolicy: 'all' }));
+  const shown = () => page.now.error?.errors[0].extensions.code ?? idsOf(page.now.data.list);
+  await update('a', 'X');
+  for (const [schema, result] of [
+    [sdl, 'b'],
+    [pushed, expected],
+    [sdl, 'b'],
+  ]) {
+    await finish(world.gateway.push('ann', schema));
+    // This gateway sends no bookmark after a push.
+    await update('b', 'x');
+    await pass(15_000);
+    expect(shown()).toBe(result);
+  }
+  await update('c', 'x');
+  await pass();
+  expect([state(), shown()]).toEqual(['live', 'bc']);
+});
+
+test('a page that reconnects to another database notices other models with the same version', async () => {
+  const page = await open('{ tasks(where: { title: { eq: "x" } }) { nodes { id } } }');
+  world.network.cut();
+  Object.assign(world.gateway, createFakeGateway());
+  await finish(world.gateway.push('ann', sdl.replace('title: String', '$& @caseInsensitive')));
+  world.network.isDown = false;
+  await pass(30_000);
+  await world.run('ann', mutations.create, {
+    input: { id: 'n', projectId: 'p', due: 1, title: 'X' },
+  });
+  await pass(5_000);
+  expect([state(), idsOf(page.now.data.tasks)]).toEqual(['live', 'n']);
 });

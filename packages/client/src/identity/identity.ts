@@ -158,6 +158,10 @@ export class Identity {
     return login.credential;
   }
 
+  get hasUser(): boolean {
+    return !this.isSignedOut && this.user.name !== anonymous;
+  }
+
   /** Returns an error if `user` cannot send requests now. */
   refusalFor(user: User): IdentityError | undefined {
     if (this.#blocked)
@@ -172,8 +176,7 @@ export class Identity {
   /** Returns the user whose writes were discarded, if any. */
   signOut(discardWrites: boolean): User | undefined {
     // The application may have removed its token already.
-    const hasNoUser = this.isSignedOut || this.user.name === anonymous;
-    const user = hasNoUser ? (this.#lastNamed ?? this.user) : this.user;
+    const user = this.hasUser ? this.user : (this.#lastNamed ?? this.user);
     const isAnonymous = !this.isTracked && this.#credential === undefined;
     const discarded = discardWrites || isAnonymous ? user : undefined;
     if (discarded) this.#emit({ type: 'discarded', user });

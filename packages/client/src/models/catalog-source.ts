@@ -41,6 +41,10 @@ export class CatalogSource {
   #hasExtension: boolean | undefined;
   /** The highest version for which a gateway has been asked. */
   #requestedVersion = 0;
+  /** The schema that a feed has last named. */
+  #feedVersion = 0;
+  #feedDigest: string | undefined;
+  #hasOtherDigest = false;
   #refreshing: Promise<void> | undefined;
 
   constructor(deps: CatalogDeps) {
@@ -108,6 +112,21 @@ export class CatalogSource {
     return version > Math.max(this.#catalog?.version ?? 0, this.#requestedVersion);
   }
 
+  /** Whether a feed has named a schema that has not been loaded. */
+  get isOutdated(): boolean {
+    return this.#hasOtherDigest || this.isBehind(this.#feedVersion);
+  }
+
+  /** Returns `isOutdated`. Only a start has a digest, which reveals another database whose schema has the same version. */
+  noteFeedSchema(version: number, digest = this.#feedDigest): boolean {
+    const known = [this.#details.digest, this.#feedDigest];
+    // A restored cache has no digest, and must not need a request.
+    if (this.#isFetched || known.some(Boolean)) this.#hasOtherDigest ||= !known.includes(digest);
+    this.#feedDigest = digest;
+    if (version > 0) this.#feedVersion = version;
+    return this.isOutdated;
+  }
+
   /** Asks a gateway. Concurrent calls share one request. */
   refresh(version = 0): Promise<void> {
     return (this.#refreshing ??= this.#fetch(version).finally(
@@ -134,6 +153,7 @@ export class CatalogSource {
 
   #keep(served: CatalogData & Details): void {
     this.#isFetched = true;
+    this.#hasOtherDigest = false;
     const catalog = this.#set(served);
     try {
       const { storage } = this.#deps;

@@ -103,6 +103,7 @@ export class ModelLink extends ApolloLink {
         },
       }),
       onCatalog: (catalog, user) => this.#onCatalog(catalog, user),
+      checkRecovery: () => this.#recovery.check(),
       onGatewayReached: () => storeOf(client).current().outbox.wake(),
     };
     this.#recovery = new Recovery(this.#shared, () => this.#current());
@@ -139,7 +140,7 @@ export class ModelLink extends ApolloLink {
       const fields = selectedFields(operation);
       const isQuery = operationTypeOf(operation) === 'query';
       if (!isTyped(models, operation))
-        return isQuery && mayBeTyped(models, fields)
+        return isQuery && (mayBeTyped(models, fields) || this.#recovery.hasRemovedFields)
           ? this.#withCatchUp(operation, sendOperation(call))
           : sendOperation(call);
       const data = isQuery && models.readDrafts(operation);

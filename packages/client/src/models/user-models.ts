@@ -37,6 +37,7 @@ export interface UserModelsDeps {
   readonly isLiveByDefault: boolean;
   readonly maxSubscriptions: number;
   readonly onCatalog: (catalog: ModelCatalog, user: User) => void;
+  readonly checkRecovery: () => void;
   readonly onGatewayReached: () => void;
 }
 
@@ -195,6 +196,14 @@ export class UserModels implements PolicySource {
     // The next response tries again.
     if (this.source.isBehind(version)) this.source.refresh(version).catch(() => undefined);
   };
+
+  /** A quiet page gets no further response, so `Recovery` repeats a refresh that fails. */
+  noteFeedSchema(version: number, digest: string | undefined): void {
+    if (!this.source.noteFeedSchema(version, digest)) return;
+    const { checkRecovery } = this.#deps;
+    checkRecovery();
+    this.source.refresh(version).then(checkRecovery, checkRecovery);
+  }
 
   draftList(spec: ListSpec): unknown {
     if (!this.edits.belongsToDraft(spec.selection)) return undefined;

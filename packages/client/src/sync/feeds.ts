@@ -135,7 +135,7 @@ function planFeeds<Value>(demand: Demand<Value>): Map<string, Plan<Value>> {
 
 /**
  * One subscription. When it ends, it restarts and has its followers reread. A source may instead resume it from a cursor
- * below this class, which then sees no interruption.
+ * below this class, which then sees a stall.
  */
 export class Feed<Value> {
   readonly target: Target<Value>;
@@ -225,7 +225,12 @@ export class Feed<Value> {
   #setStall(error: Error | undefined): void {
     // This read lacks a majority too, so it shows what the default level returns, and is repeated.
     if (error && !this.stall && this.#deps.source.readsAtStart) this.#requireRead();
-    if (!error && this.stall) this.#deps.onLive();
+    if (!error && this.stall) {
+      // The bookmark can precede the delayed changes, and nothing marks their end.
+      this.#requireRead();
+      this.#liveAt = this.readAfter;
+      this.#deps.onLive();
+    }
     if (this.stall !== error) this.#deps.onChange();
     this.stall = error;
   }

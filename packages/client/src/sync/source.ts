@@ -16,7 +16,7 @@ export type Follower<Value> = RecordState<Value> | ListState<Value>;
 
 export type FeedEvent =
   | { readonly type: 'bookmark' | 'gap' }
-  /** Changes are delayed until the next bookmark. None is lost, so nothing has to be read. */
+  /** Changes are delayed at least until the next bookmark. None is lost. */
   | { readonly type: 'stalled'; readonly error: Error }
   /** The source asks for a new subscription, in order to combine it with others. */
   | { readonly type: 'restart' }

@@ -1,13 +1,15 @@
 import { ObservableQuery, type Cache, type InMemoryCache } from '@apollo/client';
 import { inheritedLevel } from '../../links/named-level.ts';
 import { selectedFields, type Request, type Selected } from '../documents/selections.ts';
-import { membersOf } from '../schema/catalog.ts';
+import { membersOf, type ModelCatalog } from '../schema/catalog.ts';
 
 /** A query or a fragment that the application watches. */
 export class Watch {
   readonly options: Cache.WatchOptions;
   /** Whether the cache has had all of its data. From then on, a relation that is still loading must not blank it. */
   isEstablished = false;
+  /** Whether it has ever had its typed data, even under other models or for another user. */
+  hasLoaded = false;
   /** When a gateway last refused to read or follow through its document, in the engine's logical time. */
   refusedAt = 0;
   #fields: readonly Selected[] | undefined;
@@ -32,6 +34,11 @@ export class Watch {
   get query(): ObservableQuery | undefined {
     const { watcher } = this.options;
     return watcher instanceof ObservableQuery ? watcher : undefined;
+  }
+
+  noteProgress(isComplete: boolean, catalog: ModelCatalog): void {
+    this.isEstablished ||= isComplete;
+    this.hasLoaded ||= isComplete && this.fields.some(({ name }) => catalog.root('query', name));
   }
 
   isLive(byDefault: boolean): boolean {

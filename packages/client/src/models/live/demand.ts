@@ -74,7 +74,7 @@ export class ModelDemand implements Demand<Values> {
       else if (spec) this.#addConnection(walk, spec, fields);
       else if (root.kind === 'get') this.#addGet(walk, root.model, args['id'], fields);
     }
-    watch.isEstablished ||= shared.progress.isComplete;
+    watch.noteProgress(shared.progress.isComplete, this.#catalog);
   }
 
   #addFragment(key: string): void {

@@ -19,7 +19,7 @@ export interface ModelHost {
   readonly selections: { signatureOf(model: Model): string };
   readonly summaries: Summaries;
   readonly demand: ModelDemand;
-  readonly noteVersion: (version: number) => void;
+  noteFeedSchema(version: number, digest: string | undefined): void;
   extend(request: Request): Request;
   accept(request: Request, response: Response, options: AcceptOptions): unknown;
   noteRefusal(site: Site): void;

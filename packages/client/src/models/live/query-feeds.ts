@@ -232,9 +232,10 @@ export class QueryFeeds {
 
   #onResult(all: readonly ListenedPart[], start: FeedStart, result: object): void {
     const response = result as Response;
-    const { parts: named, isStart, schemaVersion = 0 } = membersOf(extensionOf(result)) as Reply;
+    const reply = membersOf(extensionOf(result)) as Reply;
+    const { parts: named, isStart, schemaVersion = 0 } = reply;
     const parts = usedOf(named?.flatMap((at) => all[at] ?? []) ?? all);
-    this.#models.noteVersion(schemaVersion);
+    this.#models.noteFeedSchema(schemaVersion, reply.schemaDigest);
     if (!named || !response.data) {
       if (isDocumentRefused(response)) this.#models.source.refresh().catch(() => undefined);
       this.#fail(parts, response.data ? unsupportedError() : errorsOf(response));
@@ -278,6 +279,7 @@ interface Reply {
   readonly parts?: readonly number[];
   readonly isStart?: boolean;
   readonly schemaVersion?: number;
+  readonly schemaDigest?: string;
 }
 
 const showsRecords = (one: Follower<Values>) => !(one instanceof ListState && one.spec.isSummary);

@@ -1,10 +1,11 @@
 import { backoffMs, withJitter } from '../../backoff.ts';
-import { asError } from '../../errors.ts';
+import { asError, hasCode, isUnauthenticated } from '../../errors.ts';
 import { isTransientWriteError } from '../../links/retry-policy.ts';
 import { scheduleRetry } from '../../network.ts';
 import { live, livenessOf, statusOf } from '../../sync/live-status.ts';
 import type { Watch } from '../cache/watches.ts';
 import type { Selected } from '../documents/selections.ts';
+import type { ModelCatalog } from '../schema/catalog.ts';
 import type { UserModels, UserModelsDeps } from '../user-models.ts';
 
 const backoff = { firstMs: 500, maxMs: 10_000 };
@@ -21,10 +22,20 @@ export function mayBeTyped({ source }: UserModels, fields: readonly Selected[]):
   return fields.some(({ name }) => (catalog ? catalog.root('query', name) : !isGenericQuery(name)));
 }
 
-/** Refetches the live queries that the engine cannot follow yet, as soon as a gateway responds. Apollo never does. */
+/** Such a query may have no subscription left that would report the next push. */
+function isInvalidAfterPush({ query, hasLoaded }: Watch): boolean {
+  return hasLoaded && hasCode(query?.getCurrentResult().error, 'GRAPHQL_VALIDATION_FAILED');
+}
+
+/**
+ * Refetches the live queries that the engine cannot follow, as soon as a gateway responds or a push may have made them
+ * valid again. Apollo never does. It also keeps asking for models that are outdated.
+ */
 export class Recovery {
   readonly #deps: UserModelsDeps;
   readonly #models: () => UserModels;
+  /** The models under which each query was last refetched. */
+  readonly #triedWith = new WeakMap<Watch, ModelCatalog>();
   #cancel: (() => void) | undefined;
   #failures = 0;
   /** Why the last attempt to reach a gateway failed. */
@@ -37,14 +48,22 @@ export class Recovery {
     this.#models = models;
   }
 
-  /** Schedules a retry if an outage has failed a live query. */
+  /** Whether a push has removed all typed fields of a live query. */
+  get hasRemovedFields(): boolean {
+    return this.#liveQueries().some(
+      ({ hasLoaded, fields }) => hasLoaded && !mayBeTyped(this.#models(), fields),
+    );
+  }
+
+  /** Schedules a retry if an outage or a push has failed a live query. */
   check(): void {
     if (this.#isStopped) return;
     const [stalled] = this.#stalled();
-    const error = stalled && (stalled.query?.getCurrentResult().error ?? this.#error);
-    livenessOf(this.#deps.client).report(this, statusOf(error && asError(error), Boolean(stalled)));
+    const isBehind = Boolean(stalled) || this.#needsModels();
+    const error = isBehind ? (stalled?.query?.getCurrentResult().error ?? this.#error) : undefined;
+    livenessOf(this.#deps.client).report(this, statusOf(error && asError(error), isBehind));
     if (this.#cancel) return;
-    if (!stalled && !this.#hasForeignData) {
+    if (!isBehind && !this.#hasForeignData) {
       this.#failures = 0;
       this.#error = undefined;
       return;
@@ -68,10 +87,15 @@ export class Recovery {
   async #retry(): Promise<void> {
     try {
       // A refetch would show `loading` on every attempt, so a request of our own probes the gateway.
-      await this.#models().source.refresh();
-      const queries = this.#stalled().flatMap(({ query }) => query ?? []);
+      if (this.#hasForeignData || this.#needsModels() || this.#stalled().length > 0)
+        await this.#models().source.refresh();
+      const { catalog } = this.#models();
+      const due = this.#stalled().filter(
+        (watch) => !isInvalidAfterPush(watch) || this.#triedWith.get(watch) !== catalog,
+      );
+      for (const watch of due) this.#triedWith.set(watch, catalog);
       this.#hasForeignData = false;
-      await Promise.allSettled(queries.map(async (query) => query.refetch()));
+      await Promise.allSettled(due.map(async ({ query }) => query?.refetch()));
     } catch (error) {
       this.#error = asError(error);
       this.#hasForeignData &&= isTransientWriteError(error);
@@ -80,14 +104,29 @@ export class Recovery {
     this.check();
   }
 
+  #liveQueries(): Watch[] {
+    return this.#deps.watches.liveQueries(this.#deps.isLiveByDefault);
+  }
+
+  #needsModels(): boolean {
+    const models = this.#models();
+    return (
+      models.source.isOutdated &&
+      this.#liveQueries().some(({ fields }) => mayBeTyped(models, fields))
+    );
+  }
+
   #stalled(): Watch[] {
-    const { watches, isLiveByDefault } = this.#deps;
-    return watches.liveQueries(isLiveByDefault).filter(({ query, fields, isEstablished }) => {
-      if (!query || !mayBeTyped(this.#models(), fields)) return false;
+    return this.#liveQueries().filter((watch) => {
+      const { query, fields, isEstablished, hasLoaded } = watch;
+      if (isInvalidAfterPush(watch)) return true;
+      if (!query || !(hasLoaded || mayBeTyped(this.#models(), fields))) return false;
       const { error, loading } = query.getCurrentResult();
-      return (
-        !loading && (error ? isTransientWriteError(error) : this.#hasForeignData && !isEstablished)
-      );
+      if (loading) return false;
+      if (!error) return this.#hasForeignData && !isEstablished;
+      // A credential is refused while its tenant is being restored.
+      const mayBeAccepted = hasLoaded && this.#deps.identity.hasUser && isUnauthenticated(error);
+      return mayBeAccepted || isTransientWriteError(error);
     });
   }
 }
