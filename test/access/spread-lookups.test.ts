@@ -150,22 +150,24 @@ test("a gap follows if a user loses a board before its first task's event arrive
     { rules: rulesOf('value.board').slice(1), conflicts: 'MERGE' },
   ));
 
-test('a subscription is stalled while it cannot follow the members', () =>
+test('a subscription is stalled while it cannot follow the members, and then has a gap', () =>
   withTwelve(async ({ world, here }) => {
     const app = world.keyspaces.find(({ name }) => name === 'app');
     const others = world.servers.filter(({ id }) => !world.owners(app, 't').includes(id));
     const events = await here.feed.subscribe(ada, { keyspace: 'app', index: 'byBoard' });
     isolate(world, world.gateways[0], ...others.map(({ id }) => id));
-    let isStalled;
+    let isStalled, last;
     void (async () => {
       for await (const event of events)
         if (event.__typename === 'FeedBookmark') ({ isStalled } = event);
+        else last = event;
     })();
     await world.sleep(15_000);
     expect(isStalled).toBe(true);
     world.network.heal();
     await world.sleep(15_000);
     expect(isStalled).toBeUndefined();
+    expect(last?.reason).toMatch(/too briefly/);
   }));
 
 test.each([

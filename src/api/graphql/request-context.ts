@@ -84,6 +84,8 @@ export interface LiveWindow {
 export interface RequestContext extends Services {
   /** If set, a subscription to a typed list reports departures only from this window. */
   readonly liveWindow?: LiveWindow | undefined;
+  /** See `FilteredArguments`. */
+  readonly onMayMissAccess?: (() => void) | undefined;
   readonly principal: Principal;
   readonly account: Account;
   readonly transport: 'http' | 'websocket';
@@ -122,6 +124,7 @@ export interface RequestOptions {
   readonly unreservedBytes?: number;
   readonly arrival?: Arrival;
   readonly liveWindow?: LiveWindow | undefined;
+  readonly onMayMissAccess?: (() => void) | undefined;
   readonly principal: Principal;
   readonly transport: RequestContext['transport'];
   readonly preferences: Preferences;
@@ -165,6 +168,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     reservation: activeReservation,
     arrival: request.arrival,
     liveWindow: request.liveWindow,
+    onMayMissAccess: request.onMayMissAccess,
     progress: {
       waitedMs: 0,
       isAbandoned: undefined,

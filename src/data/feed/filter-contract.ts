@@ -44,4 +44,6 @@ export interface LiveFilter {
 export interface FilteredArguments extends ChangesArguments {
   /** Returns the filter under the tenant's current schema. Its sources replace the other ways to select keys. */
   readonly filter?: () => LiveFilter | Promise<LiveFilter>;
+  /** Called if a USER can read under access that ends before the subscription sees it. */
+  readonly onMayMissAccess?: (() => void) | undefined;
 }

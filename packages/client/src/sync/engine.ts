@@ -142,6 +142,7 @@ export class Engine<Value> {
     // A gap may mean that access has returned.
     if (phase === 'live' && liveAt !== list.liveAt) this.rereads.wake(list);
     list.liveAt = liveAt;
+    list.mayMissAccess = feed.mayMissAccess;
     list.followedAtMs = feed.startedAtMs;
     list.neededAt = Math.max(list.neededAt, readAfter);
     if (list.feedError === error) return;

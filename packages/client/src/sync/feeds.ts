@@ -152,6 +152,7 @@ export class Feed<Value> {
   reportedAt = 0;
   reportedAtMs = -Infinity;
   unsettledAtMs = -Infinity;
+  mayMissAccess = false;
   /** Why the last attempt failed, until the feed is live again. */
   error: Error | undefined;
   /** Why the open subscription delivers nothing for now. */
@@ -194,6 +195,7 @@ export class Feed<Value> {
       .subscribe({
         next: (event) => {
           if (attempt.isOver) return;
+          if (event.type === 'mayMissAccess') return void (this.mayMissAccess = true);
           if (event.type === 'restart') return this.#restart();
           if (event.type === 'stalled') return this.#setStall(event.error);
           if (event.type === 'bookmark' || this.phase !== 'live') this.#setStall(undefined);

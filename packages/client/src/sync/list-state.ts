@@ -45,6 +45,10 @@ export class ListState<Value> {
   outdatedAtMs = -Infinity;
   /** When the feed last reported a gap or a departure, which may be an expiry, in Unix milliseconds. */
   unsettledAtMs = -Infinity;
+  /** Whether the list's feed can miss access that a read has seen. */
+  mayMissAccess = false;
+  /** The result that `confirmAtMs` has last seen, and the Unix time since which the list has had it. */
+  lastResult: { readonly value?: unknown; readonly sinceMs: number } = { sinceMs: -Infinity };
   /** Whether no quorum was allowed or available for the last read. */
   isWeaklyRead = false;
   /** A record that a read has found after this edge, which proves that more rows follow. */

@@ -19,7 +19,7 @@ type Verdict = 'accept' | 'ignore' | 'doubt';
 /** A feed can report a write before a majority has it, so a read that contradicts the feed this soon is repeated. */
 export const settleMs = 2_000;
 /** How far a feed is assumed to lag behind responses. */
-const maxLagMs = 10_000;
+export const maxLagMs = 10_000;
 
 /**
  * The newest known state of one key or record. Revisions order most evidence. An absence often has none, and a rule can

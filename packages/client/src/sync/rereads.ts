@@ -4,6 +4,7 @@ import { asError, hasCode } from '../errors.ts';
 import type { RereadLevel } from '../links/named-level.ts';
 import { isTransientWriteError, retryAfterMsOf } from '../links/retry-policy.ts';
 import { scheduleRetry } from '../network.ts';
+import { confirmAtMs } from './confirmation.ts';
 import type { Position } from './index-order.ts';
 import { edgeAfter, type ListState } from './list-state.ts';
 import { applyDenial, applyNextPage, applyReread, missingFrom } from './pages.ts';
@@ -118,6 +119,8 @@ export class Rereads<Value> {
     let dueAtMs = otherwiseAtMs;
     if (isLive && outdatedAt > readAt) dueAtMs = 0;
     else if (isLive && settledAtMs > readAtMs) dueAtMs = Math.min(dueAtMs, settledAtMs);
+    if (list.mayMissAccess && list.liveAt < Infinity)
+      dueAtMs = Math.min(dueAtMs, confirmAtMs(this.#deps.data, list, nowMs));
     const lastMs = this.#rounds.get(collection) ?? -Infinity;
     if (lastMs < nowMs) dueAtMs = Math.max(dueAtMs, lastMs + roundMs);
     if (dueAtMs <= nowMs) this.#rounds.set(collection, nowMs);

@@ -18,6 +18,8 @@ export type FeedEvent =
   | { readonly type: 'bookmark' | 'gap' }
   /** Changes are delayed at least until the next bookmark. None is lost. */
   | { readonly type: 'stalled'; readonly error: Error }
+  /** A read may return a record that is hidden again before the subscription sees it. Another event follows this one. */
+  | { readonly type: 'mayMissAccess' }
   /** The source asks for a new subscription, in order to combine it with others. */
   | { readonly type: 'restart' }
   | { readonly type: 'changed'; readonly id: string }

@@ -66,7 +66,7 @@ function runnerOf(
     persistedQuery: undefined,
     noCache: true,
   };
-  const prepare = async ({ query, variables, hasRecords, liveWindow }: DerivedRequest) => {
+  const prepare = async ({ query, variables, hasRecords, ...ofFeed }: DerivedRequest) => {
     services.admission.chargeUser(principal);
     // The text is derived from an admitted document.
     const source = query as AdmittedSource;
@@ -78,7 +78,7 @@ function runnerOf(
       preferences: { ...preferences, quorate, isNoCache: true, refusesStale: true },
       unreservedBytes: query.length + stringifyResult(variables).length,
       variablesSource: () => undefined,
-      liveWindow,
+      ...ofFeed,
     };
     const payload = { query, operationName, variables, extensions };
     const prepared = await prepareOne({ source, payload, options: own, api });

@@ -18,6 +18,7 @@ export interface DerivedRequest extends Request {
   /** Whether to run it with the caller's `records`. The events of a count must not reveal its records. */
   readonly hasRecords: boolean;
   readonly liveWindow?: RequestContext['liveWindow'];
+  readonly onMayMissAccess?: () => void;
 }
 
 /** Runs operations as the caller, with every check except that for trusted documents. */
@@ -134,6 +135,8 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
   readonly #deps: FollowDeps;
   readonly #reservation: Reservation;
   readonly #open = new Set<Events>();
+  /** The parts whose next result says that their feed can miss brief access. */
+  readonly #mayMissAccess = new Set<number>();
   /** Each feed has at most one result here. */
   readonly #ready: { result: ExecutionResult; onSent: () => void }[] = [];
   #onSent: (() => void) | undefined;
@@ -195,10 +198,11 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
   }
 
   /** Returns the events after the first bookmark, or the refusal. */
-  async #subscribe({ attempts }: Feed): Promise<Events | ExecutionResult> {
+  async #subscribe({ attempts, parts }: Feed): Promise<Events | ExecutionResult> {
+    const onMayMissAccess = () => parts.forEach((at) => this.#mayMissAccess.add(at));
     let refusal: ExecutionResult = {};
     for (const request of this.#isEnded ? [] : attempts) {
-      const started = await this.#deps.subscribe(request);
+      const started = await this.#deps.subscribe({ ...request, onMayMissAccess });
       if (Symbol.asyncIterator in started) {
         const events = started[Symbol.asyncIterator]();
         this.#open.add(events);
@@ -278,8 +282,10 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
     return this.#send({ errors }, { parts });
   }
 
-  async #send(result: ExecutionResult, quorate?: object): Promise<void> {
+  async #send(result: ExecutionResult, reply?: Values & Pick<Feed, 'parts'>): Promise<void> {
     if (this.#isEnded) return;
+    const mayMissAccess = reply?.parts.filter((at) => this.#mayMissAccess.delete(at)) ?? [];
+    const quorate = mayMissAccess.length > 0 ? { ...reply, mayMissAccess } : reply;
     const extensions = { ...result.extensions, quorate };
     await new Promise<void>((onSent) => {
       this.#ready.push({ result: { ...result, extensions }, onSent });

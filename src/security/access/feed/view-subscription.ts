@@ -37,6 +37,7 @@ export class ViewSubscription {
   readonly #caller: Caller;
   readonly #args: ChangesArguments;
   readonly #currentFilter: FilteredArguments['filter'];
+  readonly #onMayMissAccess: FilteredArguments['onMayMissAccess'];
   readonly #gaps: GapSchedule;
   /** The source and the subscriptions to related records. */
   readonly #streams = new Map<Events, { release?: () => void; isStalled?: boolean | undefined }>();
@@ -55,7 +56,9 @@ export class ViewSubscription {
   #work: Promise<void> = Promise.resolve();
   #isRefreshQueued = false;
 
-  constructor(deps: SubscriptionDeps, caller: Caller, { filter, ...args }: FilteredArguments) {
+  constructor(deps: SubscriptionDeps, caller: Caller, given: FilteredArguments) {
+    const { filter, onMayMissAccess, ...args } = given;
+    this.#onMayMissAccess = onMayMissAccess;
     this.#deps = deps;
     this.#caller = caller;
     this.#args = args;
@@ -331,6 +334,7 @@ export class ViewSubscription {
   /** Ends the subscription if the view has been evicted, or when it is. */
   #setView(view: View): void {
     this.#view = view;
+    if (view.mayMissAccess) this.#onMayMissAccess?.();
     this.#watch?.replace(view);
     view.onEvicted = () => {
       this.#fail(evictedError());
@@ -350,7 +354,10 @@ export class ViewSubscription {
   }
 
   #pushBookmark(): void {
-    const isStalled = (this.#isStalled = this.#hasStalledStream());
+    const isStalled = this.#hasStalledStream();
+    // Any access that ended during a stall was too brief for the view.
+    if (this.#isStalled && !isStalled && this.#view?.mayMissAccess) this.#gaps.request('periodic');
+    this.#isStalled = isStalled;
     const cursor = this.#publicCursor();
     this.#push({ __typename: 'FeedBookmark', cursor, ...(isStalled && { isStalled }) });
   }

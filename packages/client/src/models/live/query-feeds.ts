@@ -5,6 +5,7 @@ import type { DocumentNode } from 'graphql';
 import { isZeroRevision } from '../../access.ts';
 import { hasCode } from '../../errors.ts';
 import { extensionOf } from '../../links/extension.ts';
+import { confirmResult } from '../../sync/confirmation.ts';
 import { ListState } from '../../sync/list-state.ts';
 import { type FeedEvent, type Follower, type Target, stalledEvent } from '../../sync/source.ts';
 import { byReliability } from '../cache/watches.ts';
@@ -220,7 +221,10 @@ export class QueryFeeds {
     const { query, variables, extension } = models.extend(
       requestFor(parts, (sent) => ({ follow: { parts: sent, held, sharesFeeds } })),
     );
-    for (const { listener } of parts) this.#waiting.delete(listener);
+    for (const { listener, follower } of parts) {
+      this.#waiting.delete(listener);
+      if (follower instanceof ListState) confirmResult(models.data, follower);
+    }
     const context = { quorateRestart: false, quorateExtension: extension };
     const subscription = models.transport.observe(query, variables, context).subscribe({
       next: (result) => this.#onResult(parts, start, result),
@@ -236,6 +240,7 @@ export class QueryFeeds {
     const { parts: named, isStart, schemaVersion = 0 } = reply;
     const parts = usedOf(named?.flatMap((at) => all[at] ?? []) ?? all);
     this.#models.noteFeedSchema(schemaVersion, reply.schemaDigest);
+    noteBriefAccess(all, reply);
     if (!named || !response.data) {
       if (isDocumentRefused(response)) this.#models.source.refresh().catch(() => undefined);
       this.#fail(parts, response.data ? unsupportedError() : errorsOf(response));
@@ -278,6 +283,8 @@ interface Reply {
   /** The positions of the parts that a result concerns. */
   readonly parts?: readonly number[];
   readonly isStart?: boolean;
+  /** The positions of the parts whose feeds can miss brief access from now on. */
+  readonly mayMissAccess?: readonly number[];
   readonly schemaVersion?: number;
   readonly schemaDigest?: string;
 }
@@ -299,6 +306,10 @@ function acceptStart(parts: readonly ListenedPart[], start: FeedStart, data: Val
     `p${at}` in data && !part.listener.observer.closed ? { part, result: data[`p${at}`] } : [],
   );
   start.accept(results);
+}
+
+function noteBriefAccess(parts: readonly ListenedPart[], { mayMissAccess = [] }: Reply): void {
+  for (const at of mayMissAccess) parts[at]?.listener.observer.next({ type: 'mayMissAccess' });
 }
 
 function restart(parts: readonly ListenedPart[]): void {

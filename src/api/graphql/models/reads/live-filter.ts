@@ -50,10 +50,11 @@ export async function subscribeToFilter(
   args: FilteredArguments,
   scope: Omit<LiveScope, 'models'>,
 ): Promise<Events> {
-  const { changes, principal, account } = scope.context;
+  const { changes, principal, account, onMayMissAccess } = scope.context;
   const { allowedLevels } = account.quota;
+  const request = { ...args, allowedLevels, onMayMissAccess };
   const subscribe = (consistency: LevelName | undefined) =>
-    changes.subscribe(principal, { ...args, allowedLevels, consistency });
+    changes.subscribe(principal, { ...request, consistency });
   const filter = await args.filter?.();
   return filter?.linkOf || filter?.related.length
     ? atQuorum(scope, subscribe)

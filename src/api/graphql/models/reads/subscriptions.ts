@@ -97,7 +97,7 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
     kind: 'changes',
     model: model.name,
     async run({ options: { level } }, args, context, info) {
-      const { principal, account } = context;
+      const { principal, account, onMayMissAccess } = context;
       const { allowedLevels } = account.quota;
       if (allowedLevels && level !== undefined) checkLevel(allowedLevels, level);
       checkIndexVariables(indexed, info);
@@ -116,7 +116,14 @@ function toRootField(model: Model, field: SubscriptionField): RootField {
           request,
         );
       } else {
-        const options = { after, snapshot, schemaVersion, consistency: level, allowedLevels };
+        const options = {
+          after,
+          snapshot,
+          schemaVersion,
+          consistency: level,
+          allowedLevels,
+          onMayMissAccess,
+        };
         const request = { keyspace: model.name, ...select(args), ...options };
         events = await context.changes.subscribe(principal, request);
         if (where)
