@@ -46,7 +46,8 @@ async function open(...args) {
 }
 
 const runs = Number(process.env.QUORATE_CLIENT_RUNS ?? 3);
-test.each(Array.from({ length: runs }, (_, at) => runSeed + at))(
+// In seed 38, a deletion is refused while a count is read.
+test.each([...new Set([38, ...Array.from({ length: runs }, (_, at) => runSeed + at)])])(
   'while two users remove the same rows, a live summary was true since the last outage (seed %i)',
   async (seed) => {
     await start(seed);
@@ -180,6 +181,25 @@ test('an update of a row that the count has missed is reported', async () => {
   expect(seen.lastIndexOf('live 6')).toBe(0);
   expect(seen.at(-1)).toBe('live 5');
 });
+
+test.each([
+  ['refused', '', ['live 6', 'live 5', 'live 6', 'live 5']],
+  ['undone by another user', 'a', ['live 6', 'live 5', 'connecting 5', 'connecting 6', 'live 6']],
+])(
+  'a count that is read after a removal was %s ends as the gateway has it',
+  async (_, restored, expected) => {
+    await start();
+    const seen = await open(paged);
+    world.gateway.followers.clear();
+    world.network.fate = ({ query }) => ({ requestMs: query.startsWith('mutation') ? 100 : 1_000 });
+    if (!restored) await run(mutations.remove, { id: 'a' });
+    remove('a');
+    if (!restored) await recount();
+    await pass(200);
+    if (restored) await add(restored).then(() => pass(5_000));
+    expect(seen).toEqual(expected);
+  },
+);
 
 test('a count is not live after an outage until a read has replaced it', async () => {
   await start();

@@ -61,7 +61,7 @@ class State {
   /** The records of `basis` that the read may have seen in a state that this client does not know. */
   assumed = new Set<ModelRecord>();
   unchanged: SummaryRead['unchanged'];
-  /** When the last read arrived that an unnamed write has overlapped. */
+  /** When the last read arrived that may or may not include a write of this client. */
   overlappedAt = 0;
   /** The records that have had pending edits since the read. Only their changes are applied to `extras`. */
   readonly edited = new Set<ModelRecord>();
@@ -177,25 +177,31 @@ export class Summaries {
     }
     this.#track(list);
     this.#takeIn(list, read, overlaps);
-    if (overlaps) this.#stateOf(list).overlappedAt = list.neededAt = this.#deps.data.tick();
     return true;
   }
 
   #takeIn(list: ModelList, read: SummaryRead, overlaps: boolean): void {
+    const state = this.#stateOf(list);
     const isKnown = this.#isKnown(list);
     const previous = this.confirmed(list);
-    const { values, basis, isDisputed } = this.#withOwnWrites(list, read);
-    const required = this.#requiredStrength(list);
-    const strength = Math.max(strengthOf(list, read.level), read.kind === 'quorum' ? required : 0);
-    const isOutranked = read.startedAt < this.#stateOf(list).readAt || strength < required;
+    const { values, basis, disputed } = this.#withOwnWrites(list, read);
+    const { strength, isOutranked } = this.#rank(list, read);
     const isDropped = isKnown && (overlaps || (isOutranked && !isUnread(list)));
     if (!isDropped) this.#replace(list, { ...read, strength, basis }, previous, values);
     else if (!isUnread(list)) list.extras = membersOf(merge(values, list.extras));
-    if (isDisputed) this.#reread(list);
+    if (disputed.length > 0) this.#reread(list);
+    if (overlaps || disputed.some(([record]) => state.assumed.has(record)))
+      state.overlappedAt = list.neededAt = this.#deps.data.tick();
     // A count has no revision, so a quorum decides between two that differ.
     const isDisputable = isDropped || (read.kind !== 'quorum' && list.liveAt < Infinity);
     const differs = !sameJson(merge(previous, values), merge(values, previous));
     if (isKnown && isDisputable && differs) this.#reread(list, isDropped);
+  }
+
+  #rank(list: ModelList, { level, kind, startedAt }: SummaryRead) {
+    const required = this.#requiredStrength(list);
+    const strength = Math.max(strengthOf(list, level), kind === 'quorum' ? required : 0);
+    return { strength, isOutranked: startedAt < this.#stateOf(list).readAt || strength < required };
   }
 
   /** Returns the fields to show, with pending edits. */
@@ -266,8 +272,11 @@ export class Summaries {
 
   /** Returns the edited records whose confirmed state has changed since the read. */
   #written(list: ModelList): ModelRecord[] {
-    const { basis, edited } = this.#stateOf(list);
-    return [...edited].filter((one) => !sameJson(basis.get(one), this.#basisOf(list, one)));
+    const { basis, edited, readAt } = this.#stateOf(list);
+    return [...edited].filter(
+      (one) =>
+        changedAtIn(list, one) > readAt && !sameJson(basis.get(one), this.#basisOf(list, one)),
+    );
   }
 
   /**
@@ -278,7 +287,10 @@ export class Summaries {
     const { data, edits } = this.#deps;
     const { collection } = list;
     const { model } = specOf(list).selection;
-    const sent = edits.attemptsSince(collection, startedAt);
+    // A refused write has left its record as it was.
+    const sent = edits
+      .attemptsSince(collection, startedAt)
+      .filter(({ id }) => data.record(collection, id).changedAt > startedAt);
     const own = new Set(
       [...sent, ...edits.records(collection), ...this.#written(list)].map(({ id }) => id),
     );
@@ -296,10 +308,10 @@ export class Summaries {
         const changes = states.map(([{ id }, to]): Change => [included.get(id) ?? null, to]);
         return membersOf(merge(all, withChanges(model, values, changes)));
       }, {});
-    const isDisputed = reported.some(
+    const disputed = reported.filter(
       (state) => !data.hasEdits(state[0]) && !sameJson(valuesWith([state]), valuesWith([])),
     );
-    return { values: valuesWith(reported), basis, isDisputed };
+    return { values: valuesWith(reported), basis, disputed };
   }
 
   #replace(
