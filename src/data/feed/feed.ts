@@ -8,6 +8,7 @@ import { BookmarkScheduler } from './subscription/bookmarks.ts';
 import type { ChangesArguments, Feed } from './change-event.ts';
 import { createSubscription, resumedEpoch } from './subscription/create-subscription.ts';
 import { feedLevelOf, readLevelOf } from './subscription/feed-level.ts';
+import { sharingReads } from './subscription/lookup.ts';
 import { AttemptLinker } from '../../replication/causality/attempt-linker.ts';
 import { UnjoinedKeys } from './dedup/unjoined-keys.ts';
 import { FeedMemory } from './feed-memory.ts';
@@ -39,8 +40,9 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   const bookmarks = new BookmarkScheduler(clock, settings.bookmarkMs);
   const moves = new MoveHistory(epoch, deps.moveLog);
   const memory = new FeedMemory(settings.memoryBytes);
-  const retries = { linker: new AttemptLinker(), unjoined: new UnjoinedKeys(deps, hub) };
-  const shared = { deps, settings, memory, ...retries, hub, localHub, bookmarks, moves, epoch };
+  const unjoined = new UnjoinedKeys(deps, hub);
+  const dedup = { linker: new AttemptLinker(), unjoined, reads: sharingReads(deps) };
+  const shared = { deps, settings, memory, ...dedup, hub, localHub, bookmarks, moves, epoch };
   const keyspaces = new SharedPolls<Keyspace | undefined>(clock, settings.keyspacePollMs);
   const schemas = new SharedPolls<number | undefined>(clock, settings.keyspacePollMs);
   // A poll can outlive its first subscription, so its reader must not hold that subscription's scope.
@@ -104,7 +106,7 @@ export function createFeed(deps: FeedDeps): RunningFeed {
     },
     async close() {
       await Promise.all([...followers].map((follower) => follower.return()));
-      retries.unjoined.close();
+      unjoined.close();
       hub.close();
       localHub.close();
     },

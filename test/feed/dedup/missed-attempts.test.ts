@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { finish } from '../../../src/base/runtime/time-slices.ts';
 import { SeenKeys } from '../../../src/data/feed/dedup/seen-keys.ts';
 import { AttemptLinker } from '../../../src/replication/causality/attempt-linker.ts';
@@ -97,8 +97,18 @@ test.each([
         await world.sleep(1);
         expect(resumed.reasons).toEqual([expect.stringContaining('repair')]);
         await resumed.close();
-        if (returning === 0) minters[0].recover();
-        else world.network.heal();
+        if (returning === 0) {
+          // The stall ends, but the gateway fails before its repair.
+          const get = jest.spyOn(here.store, 'get').mockRejectedValue(new Error('failed'));
+          minters[0].recover();
+          await world.sleep(8_000);
+          expect(status()[0]).toEqual({ hasValue: true, isStalled: false });
+          const early = await watch(there, { index: null, equal: null, after: plain.cursor });
+          await world.sleep(1);
+          expect(early.reasons).toEqual([expect.stringContaining('repair')]);
+          await early.close();
+          get.mockRestore();
+        } else world.network.heal();
         await world.sleep(8_000);
         expect(status()).toEqual(Array(2).fill({ hasValue: false, isStalled: false }));
       },
@@ -110,6 +120,33 @@ test.each([
       },
     ),
 );
+
+test('a resumed subscription repairs a join that no replica has, without a gap', () =>
+  simulated(
+    async (world) => {
+      const [here, there] = world.gateways;
+      const keyspace = await world.createKeyspace('t', 'k', {});
+      const { ref } = world.place(keyspace, 'x');
+      const open = await follow(here, { keyspace: 'k' });
+      await world.sleep(2_000);
+      const { clock } = here.assembled.deps;
+      const ids = world.servers.map(({ id }) => id);
+      nowUs = Math.floor(clock.nowMs()) * 1000;
+      const [first, retry] = ['a', 'b'].map((actor) => swap(emptyCell, actor, put));
+      for (const [at, next] of [first, replace(retry)].entries())
+        await here.assembled.cluster
+          .replica(ids[at])
+          .swap(ref, { expected: 0n, next }, { deadlineMs: clock.monotonicMs() + 1_000 });
+      await world.sleep(800);
+      expect(open.lines.at(-1)).toBe('x=1|2');
+      await here.feed.close();
+      const { lines } = await follow(there, { keyspace: 'k', after: open.cursor });
+      await world.sleep(4_000);
+      const { cell } = await world.servers[0].replica.read(ref);
+      expect([cell.context.size, lines]).toEqual([2, []]);
+    },
+    { withoutHints: true },
+  ));
 
 let nowUs = 1_000;
 

@@ -98,6 +98,8 @@ test.each([
 test("a state is sent again after the gap of an incomplete lookup, because the client's read may miss it", async () => {
   const lookup = async () => ({ cell: first, isComplete: false });
   const { subscription, seen, told: events } = await subscribed(1, { lookup });
+  // Only a subscription that has evicted a key can have sent a later state.
+  for (let key = 0; key <= 10; key++) seen.recordRead(`${key}`, first);
   subscription.deliver('A', changeOf('k', second), false);
   seen.raiseHorizon(2000);
   subscription.deliver('A', changeOf('other', first, 2), false);

@@ -15,11 +15,19 @@ import type { Hub } from '../hub/hub.ts';
 interface Unjoined {
   readonly keyspace: Keyspace;
   readonly key: string;
+  readonly subscribers: WeakSet<OwnJoins>;
   context: VersionVector;
   /** False until the next check, because the replicas normally get each other's writes by then. */
   isDue: boolean;
   /** The replicas that were read without finding all of `context`. */
   readFrom?: string | undefined;
+}
+
+/** One subscription's part of `UnjoinedKeys`. */
+export interface OwnJoins {
+  /** Compares a report with the state that the subscriber has after it. Returns false if too many keys are waiting. */
+  track(key: string, reported: Cell, sent: Cell): boolean;
+  hasAny(): boolean;
 }
 
 const checkMs = 1_000;
@@ -33,6 +41,8 @@ export class UnjoinedKeys {
   readonly #deps: FeedDeps;
   readonly #hub: Hub;
   readonly #keys = new Map<string, Unjoined>();
+  /** The subscribers that may have a key. The others need no search. */
+  readonly #waiting = new WeakSet<OwnJoins>();
   #cancel: Cancel | undefined;
 
   constructor(deps: FeedDeps, hub: Hub) {
@@ -40,8 +50,25 @@ export class UnjoinedKeys {
     this.#hub = hub;
   }
 
-  /** Compares a report with the state that a subscriber has after it. Returns false if too many keys are waiting. */
-  track(keyspace: Keyspace, key: string, reported: Cell, sent: Cell): boolean {
+  open(keyspace: () => Keyspace): OwnJoins {
+    const own: OwnJoins = {
+      track: (key, reported, sent) => this.#track(own, keyspace(), key, { reported, sent }),
+      hasAny: () => {
+        if (!this.#waiting.has(own)) return false;
+        if (this.#keys.values().some(({ subscribers }) => subscribers.has(own))) return true;
+        this.#waiting.delete(own);
+        return false;
+      },
+    };
+    return own;
+  }
+
+  #track(
+    own: OwnJoins,
+    keyspace: Keyspace,
+    key: string,
+    { reported, sent }: Record<'reported' | 'sent', Cell>,
+  ): boolean {
     const isUnjoined = !includes(reported.context, sent.context) && mayHaveDuplicates(sent);
     if (!isUnjoined && this.#keys.size === 0) return true;
     const name = refName({ tenant: keyspace.tenant, storageName: keyspace.storageName, key });
@@ -49,19 +76,18 @@ export class UnjoinedKeys {
     const { context } = sent;
     if (!isUnjoined) {
       if (known && includes(reported.context, known.context)) this.#keys.delete(name);
-    } else if (!known) {
+      return true;
+    }
+    const subscribers = (known?.subscribers ?? new WeakSet()).add(own);
+    this.#waiting.add(own);
+    if (!known) {
       if (this.#keys.size >= maxKeys) return false;
-      this.#keys.set(detached(name), { keyspace, key: detached(key), context, isDue: false });
+      const state = { keyspace, key: detached(key), subscribers, context, isDue: false };
+      this.#keys.set(detached(name), state);
       this.#schedule();
     } else if (!includes(known.context, context))
       [known.context, known.readFrom] = [merge(known.context, context), undefined];
     return true;
-  }
-
-  hasAnyIn({ tenant, storageName }: Keyspace): boolean {
-    return this.#keys
-      .values()
-      .some(({ keyspace }) => keyspace.tenant === tenant && keyspace.storageName === storageName);
   }
 
   close(): void {

@@ -9,6 +9,7 @@ import type { ReplicaProgress } from './replica-progress.ts';
 import { keyAfter } from '../../../replication/placement/key-bounds.ts';
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
+import type { OwnJoins } from '../dedup/unjoined-keys.ts';
 import type { FeedMemory } from '../feed-memory.ts';
 import type { Selector } from '../selector.ts';
 import type { SubscriptionLimits } from '../subscription/contract.ts';
@@ -21,6 +22,7 @@ export interface LogContext {
   readonly readRecent: (query: RecentQuery) => Promise<RecentChanges>;
   readonly selector: Selector;
   readonly seen: SeenKeys;
+  readonly unjoined?: OwnJoins | undefined;
   readonly memory?: FeedMemory | undefined;
   readonly clock: Clock;
   readonly limits: SubscriptionLimits;
@@ -74,9 +76,12 @@ export async function warmUp(context: LogContext): Promise<void> {
     const fromUs = complete ? (clock.nowMs() - backMs) * 1000 : cutAtUs;
     seen.raiseHorizon(Math.max(fromUs + clockSlackUs, horizonUs));
   }
-  for (const { key, cell, expired, isLock } of results.flatMap(({ changes }) => changes))
-    if (expired || newestTimeUs(cell) > horizonUs)
-      seen.offer(replica, key, { cell, expired, isLock, isWarmUp: true });
+  for (const { key, cell, expired, isLock } of results.flatMap(({ changes }) => changes)) {
+    if (!expired && newestTimeUs(cell) <= horizonUs) continue;
+    seen.offer(replica, key, { cell, expired, isLock, isWarmUp: true });
+    // The gateway that sent this join may have failed before it could repair the key.
+    context.unjoined?.track(key, cell, seen.lastEmitted(key) ?? cell);
+  }
   progress.isWarmedUp = true;
 }
 

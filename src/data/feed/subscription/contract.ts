@@ -10,6 +10,7 @@ import type { QueueItem } from './event-queue.ts';
 import type { Hub } from '../hub/hub.ts';
 import type { HolderChange, Holders } from '../keyspaces/holders.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
+import type { OwnJoins } from '../dedup/unjoined-keys.ts';
 import type { Selector } from '../selector.ts';
 
 /** A change of one key. */
@@ -100,10 +101,8 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly reportsSkipped?: boolean | 'once' | undefined;
   /** See `ChangesArguments.onLogged`. */
   readonly onLogged?: ((key: string, cell: Cell, hasEvent: boolean) => void) | undefined;
-  /** The keyspace's part of `UnjoinedKeys`. Set at ONE, if a retry can be minted twice. */
-  readonly unjoined?:
-    | { track(key: string, reported: Cell, sent: Cell): boolean; hasAny(): boolean }
-    | undefined;
+  /** Set at ONE, if a retry can be minted twice. */
+  readonly unjoined?: OwnJoins | undefined;
   readonly limits: SubscriptionLimits;
   /** Called when the client consumes the message. `seenMs` is when the message was queued, in monotonic time. */
   readonly toEvent: (message: FeedMessage, seenMs?: number) => T | Promise<T>;

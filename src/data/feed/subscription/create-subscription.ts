@@ -26,7 +26,7 @@ import { Holders } from '../keyspaces/holders.ts';
 import type { Generation } from '../keyspaces/keyspace-follower.ts';
 import { LiveQuery } from '../query/live-query.ts';
 import { conversionStages, droppedIndexError, isConvertedSince } from '../query/query-index.ts';
-import { createLookup, detectingErasure } from './lookup.ts';
+import { createLookup, detectingErasure, type SharedReads } from './lookup.ts';
 import type { MoveHistory } from '../keyspaces/moves.ts';
 import { readMatches, readSnapshot } from './snapshot.ts';
 import { MergeHistory } from '../dedup/merge-history.ts';
@@ -51,6 +51,7 @@ export interface SharedFeedState {
   readonly deps: FeedDeps;
   readonly settings: FeedSettings;
   readonly memory: FeedMemory;
+  readonly reads: SharedReads;
   readonly linker: AttemptLinker;
   readonly unjoined: UnjoinedKeys;
   readonly hub: Hub;
@@ -211,7 +212,7 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
   if (!selections) return new Subscription(options);
   const { queries, catchUpLimiter } = common.hub;
   const { merges, mintsDots } = policies[keyspace.conflicts];
-  const fromQuorum = createLookup({ store, trustsQuorum: true }, reading);
+  const fromQuorum = createLookup({ ...shared.reads, trustsQuorum: true }, reading);
   const { listsExpiring, isConverting } = requireIndex(keyspace, args.index ?? '');
   const readExpiring = (first: number) =>
     readMatches(reading, first, listsExpiring && !isConverting);
@@ -247,21 +248,14 @@ function observersOf(
   };
   return {
     onLogged: onLogged && notify,
-    unjoined:
-      level === 'ONE' && canMintTwice(keyspace)
-        ? {
-            track: (...report) => unjoined.track(latest(), ...report),
-            hasAny: () => unjoined.hasAnyIn(keyspace),
-          }
-        : undefined,
+    unjoined: level === 'ONE' && canMintTwice(keyspace) ? unjoined.open(latest) : undefined,
   };
 }
 
-function lookupOf({ deps, settings }: SharedFeedState, parts: Parts) {
+function lookupOf({ deps, settings, reads }: SharedFeedState, parts: Parts) {
   const { caller, keyspace, common, selector, level, isLocal } = parts;
   const lookupDeps = {
-    store: deps.store,
-    stillExists: deps.stillExists,
+    ...reads,
     staysLocal: isLocal,
     // A live query has no warm-up, and so would often send a gap while a replica is down.
     trustsQuorum: isLocal || (selector.selections !== undefined && level !== 'ONE'),

@@ -19,6 +19,39 @@ interface LookupDeps {
   readonly trustsQuorum?: boolean;
 }
 
+export type SharedReads = Pick<LookupDeps & ErasureDeps, 'store' | 'stillExists'>;
+
+/**
+ * Lets the subscriptions of a gateway share their lookups of a key. A read in flight may lack a state that a subscriber
+ * already has, so those that arrive meanwhile share the next one.
+ */
+export function sharingReads({ store, stillExists }: SharedReads): SharedReads {
+  const latest = new Map<string, { readonly result: Promise<unknown>; hasStarted: boolean }>();
+  const share = <T>(request: unknown, read: () => Promise<T>): Promise<T> => {
+    const name = JSON.stringify(request);
+    const last = latest.get(name);
+    if (last && !last.hasStarted) return last.result as Promise<T>;
+    const start = (): Promise<T> => {
+      next.hasStarted = true;
+      return read().finally(() => latest.get(name) === next && latest.delete(name));
+    };
+    const next = { result: Promise.resolve(last?.result).then(start, start), hasStarted: false };
+    latest.set(name, next);
+    return next.result;
+  };
+  return {
+    store: {
+      // One subscriber's memory limit must not fail the others' read.
+      get: ({ tenant }, ...request) =>
+        share([tenant, request], () => store.get({ tenant }, ...request)),
+    },
+    stillExists:
+      stillExists &&
+      ((keyspace, timeoutMs) =>
+        share([keyspace.tenant, keyspace.storageName], () => stillExists(keyspace, timeoutMs))),
+  };
+}
+
 /**
  * Returns a function that reads a key's current state. A state delivered at ONE may exist on a single replica, so it
  * tries ALL before falling back to `level`. While moved keys are being cleared, even ALL is incomplete, because that

@@ -9,7 +9,7 @@ import { gapReasons, type FeedStep } from '../resume/replica-progress.ts';
 import { ProgressTracker } from '../resume/progress-tracker.ts';
 import { mergeLogs } from '../resume/log-reader.ts';
 import { CatchUp } from '../resume/catch-up.ts';
-import { newestTimeUs } from '../dedup/newest.ts';
+import { newestTimeUs, storedAtUs } from '../dedup/newest.ts';
 import type { OfferResult } from '../dedup/seen-keys.ts';
 import { SkippedStates } from '../dedup/skipped-states.ts';
 import type { Selector } from '../selector.ts';
@@ -55,6 +55,7 @@ export class Subscription<T> implements Subscriber {
   #evictionsAtWarning: number | undefined;
   /** True if no replica has reported since the last gap, so the client's reread covers every queued step. */
   #isCoveredByGap = false;
+  #wasReset = false;
   #cancelBookmark: Cancel | undefined;
   /** The cursor of the last event that the client consumed. Resuming from it misses nothing. */
   #lastDeliveredCursor: FeedCursor | undefined;
@@ -324,7 +325,7 @@ export class Subscription<T> implements Subscriber {
     const { key, cell } = step.change;
     if (result.kind === 'lookup') {
       const isHandled = onLogged && newestTimeUs(cell) < subscribedAtMs * 1000;
-      if (!isHandled && (!result.isOld || this.#repairs.take())) return this.#lookUp(step);
+      if (!isHandled && this.#mayRead(step.change, result.isOld)) return this.#lookUp(step);
       this.#progress.advance(step);
     } else if (!onLogged && seen.hasOldPending(key)) {
       // No cursor may pass the report before the lookup has ended.
@@ -332,6 +333,17 @@ export class Subscription<T> implements Subscriber {
       return this.#lookUp(step);
     } else this.#emitOffered(step, result);
     return undefined;
+  }
+
+  /** Returns false if a gap will replace the read. Repairs of later writes count only once they flood the inbox. */
+  #mayRead({ cell, expired }: Change, isOld = false): boolean {
+    if (isOld) return this.#repairs.take();
+    const { clock, limits } = this.#options;
+    const isRepair = !expired && storedAtUs(cell) < (clock.nowMs() - limits.skewMs) * 1000;
+    const isFlooded = this.#budget?.isSpent || this.#inbox.length > limits.queueEvents / 2;
+    if (!isRepair || !isFlooded) return true;
+    this.#repairs.requireGap();
+    return false;
   }
 
   get #repairs(): RepairBudget {
@@ -397,7 +409,7 @@ export class Subscription<T> implements Subscriber {
    * emits a gap, so that the client rereads the key itself.
    */
   async #lookUp(step: FeedStep & { kind: 'change' }): Promise<void> {
-    const { seen, lookup } = this.#options;
+    const { seen, lookup, after } = this.#options;
     const { key, cell, expired } = step.change;
     const current = await lookup(key, cell).catch(() => undefined);
     if (!current) {
@@ -405,7 +417,8 @@ export class Subscription<T> implements Subscriber {
       if (!this.#isCoveredByGap) this.#emitGap('unread');
       return;
     }
-    if (!current.isComplete) this.#warnOfOlderStates();
+    const hasForgotten = after !== undefined || this.#wasReset || seen.evictions > 0;
+    if (!current.isComplete && hasForgotten) this.#warnOfOlderStates();
     const newState = seen.recordRead(key, current.cell);
     if (newState) {
       this.#progress.raiseHorizon(newestTimeUs(newState));
@@ -452,7 +465,7 @@ export class Subscription<T> implements Subscriber {
   /** After a gap the client rereads on its own, so the cache no longer describes what it has seen. */
   #resetSeen(): void {
     const { clock, seen } = this.#options;
-    this.#skipped = undefined;
+    [this.#skipped, this.#wasReset] = [undefined, true];
     this.#query?.reset();
     this.#progress.raiseHorizon(seen.clear(clock.nowMs() * 1000));
   }
@@ -524,9 +537,9 @@ export class Subscription<T> implements Subscriber {
 
   /** Returns true if a subscription that resumed elsewhere would not know of a key that is still to be read. */
   #awaitsRepair(): boolean {
-    const { unjoined, reachesEnough } = this.#options;
-    return (
-      this.#budget?.isGapDue || (unjoined !== undefined && !reachesEnough() && unjoined.hasAny())
-    );
+    const { unjoined, hub } = this.#options;
+    if (this.#budget?.isGapDue) return true;
+    // While every log can be read, the retry's own row hides the first attempt.
+    return !!unjoined && !this.holders.replicas.every((id) => hub.isLive(id)) && unjoined.hasAny();
   }
 }

@@ -1,4 +1,5 @@
 import type { ChangeEvent, Feed, LoggedState } from '../../../data/feed/change-event.ts';
+import { RepairBudget } from '../../../data/feed/subscription/repair-budget.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -56,12 +57,15 @@ export class ChangeHints {
   /** No change since this time has been missed. Infinity while the feed is not live. */
   #completeSinceMs = Infinity;
   #lastChangeMs = -Infinity;
+  /** Each change of the keyspace causes a gap for the views that do not know all their lookups. */
+  readonly #repairs: RepairBudget;
   #retryAtMs = Infinity;
   #isClosed = false;
 
   constructor(clock: Clock, subscribe: Subscribe) {
     this.#clock = clock;
     this.#subscribe = subscribe;
+    this.#repairs = new RepairBudget(clock, () => (this.#lastChangeMs = clock.monotonicMs()));
     this.started = new Promise((resolve) => void this.#follow(resolve));
   }
 
@@ -136,6 +140,7 @@ export class ChangeHints {
 
   close(): void {
     this.#isClosed = true;
+    this.#repairs.close();
     void this.#events?.return?.();
   }
 
@@ -175,7 +180,9 @@ export class ChangeHints {
   /** The replica may complete the quorum of a write that had its event long ago, or never. */
   #onLogged(state: LoggedState): void {
     const [key, writeIds] = [detached(state.key), detached(writeIdsOf(state))];
-    const atMs = (this.#lastChangeMs = this.#clock.monotonicMs());
+    const atMs = this.#clock.monotonicMs();
+    const isRepair = state.toEntry !== undefined && !this.#changes.has(key);
+    if (!isRepair || this.#repairs.take()) this.#lastChangeMs = atMs;
     const last = this.#logged.get(key);
     this.#logged.delete(key);
     this.#logged.set(key, { atMs, writeIds });
