@@ -116,12 +116,11 @@ test.each([...new Set([38, ...Array.from({ length: runs }, (_, at) => runSeed + 
 
 describe('removing a row', () => {
   test.each([
-    ['a new page', {}, () => undefined],
-    ['a refetched page', {}, () => finish(client.refetchObservableQueries())],
-    ['a page that is not live', { live: false }, () => undefined],
-  ])('of %s lowers its count immediately, and keeps the status', async (_, context, prepare) => {
+    ['a new page', () => undefined],
+    ['a refetched page', () => finish(client.refetchObservableQueries())],
+  ])('of %s lowers its count immediately, and keeps the status', async (_, prepare) => {
     await start();
-    const seen = await open(paged, countOf, context);
+    const seen = await open(paged);
     await prepare();
     world.network.fate = () => ({ requestMs: 1_000 });
     remove('a');
@@ -129,6 +128,17 @@ describe('removing a row', () => {
       await pass(ms);
       expect(seen).toEqual(['live 6', 'live 5']);
     }
+  });
+
+  test('of a page that is not live is checked, because its count may have been read after the row', async () => {
+    await start();
+    const seen = await open(paged, countOf, { live: false });
+    world.network.fate = () => ({ requestMs: 1_000 });
+    remove('a');
+    await pass(10);
+    expect(seen.at(-1)).toBe('connecting 5');
+    await pass(10_000);
+    expect(seen.slice(-2)).toEqual(['connecting 5', 'live 5']);
   });
 
   test('that a later count of the application has missed subtracts nothing', async () => {

@@ -400,9 +400,7 @@ export class Summaries {
         (known) => !alters(list, list.extras, [report, matchOr(matchIn(list, known), report)]),
       );
     }
-    if (unchanged?.has(record)) return changedAtIn(list, record) < readAt;
-    // A query that is not live shows one response, whose rows and count belong together.
-    return !list.isLive && record.confirmedAt === readAt;
+    return unchanged?.has(record) === true && changedAtIn(list, record) < readAt;
   }
 
   /** Like `confirmedIn`, but a draft is absent, so that a stored count and a stored outbox do not both add it. */
