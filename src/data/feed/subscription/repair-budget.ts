@@ -2,7 +2,7 @@ import type { Cancel, Clock } from '../../../base/runtime/clock.ts';
 
 const periodMs = 5_000;
 const readsPerPeriod = 32;
-const maxPeriodsPerGap = 60;
+const maxPeriodsPerGap = 12;
 
 /**
  * Limits the keys that one subscription reads because a replica has received an old write. A repair can copy millions,
