@@ -279,3 +279,31 @@ describe.each([true, false])('while a nested summary cannot be read (live: %s)',
     expect(seen.slice(-2)).toEqual(['connecting P', 'interrupted P']);
   });
 });
+
+test("a failed count recovers although the application's own query has replaced it", async () => {
+  await start();
+  const seen = await open(paged);
+  world.network.fate = ({ extensions }) => extensions?.quorate?.read && { status: 502 };
+  await run(mutations.update, { id: 'a', input: { title: 'New' } });
+  await pass(60_000);
+  expect(seen.at(-1)).toBe('interrupted 6');
+  world.network.fate = () => ({});
+  await recount();
+  await pass(30_000);
+  expect(seen.at(-1)).toBe('live 6');
+});
+
+test('a row that returns is not live with the count that it left with', async () => {
+  await start();
+  const rename = (name) => run(mutations.rename, { id: 'p', name });
+  await rename('P');
+  const seen = await open(
+    '{ projects(where: { name: { eq: "P" } }) { nodes { tasks { totalCount } } } }',
+    ({ projects }) => `[${projects.nodes.map(countOf)}]`,
+  );
+  for (const step of [() => rename('Q'), () => add('x')]) await step().then(() => pass(3_000));
+  world.network.fate = () => ({ responseMs: 3_000 });
+  await rename('P');
+  await pass(15_000);
+  expect(seen.filter((one) => one.startsWith('live'))).toEqual(['live [6]', 'live []', 'live [7]']);
+});

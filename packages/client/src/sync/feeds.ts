@@ -45,13 +45,14 @@ export class Feeds<Value> {
     const untilMs = Date.now() + (source.linger?.ms ?? 0);
     for (const [key, feed] of this.#open) this.#lingering.set(key, { feed, untilMs });
     const replaced: Feed<Value>[] = [];
+    const wereOpen = this.#open;
     this.#open = new Map();
     for (const [key, plan] of planFeeds(demand)) {
       const signature = source.signatureOf(plan.target.collection, plan.followers);
       const known = this.#lingering.get(key)?.feed;
       const feed = known?.signature === signature ? known : new Feed(this.#deps, plan, signature);
       if (known && known !== feed) replaced.push(known);
-      feed.followers = plan.followers;
+      feed.setFollowers(plan.followers, { hasLingered: !wereOpen.has(key) });
       this.#lingering.delete(key);
       this.#open.set(key, feed);
     }
@@ -158,6 +159,8 @@ export class Feed<Value> {
   /** Why the open subscription delivers nothing for now. */
   stall: Error | undefined;
   readonly #deps: OwnDeps<Value>;
+  /** The last event before each follower joined, of those that only a read can apply to it. */
+  #missedAt = new Map<Follower<Value>, number>();
   #failures = 0;
   #stop = (): void => undefined;
 
@@ -169,9 +172,23 @@ export class Feed<Value> {
     this.start();
   }
 
-  /** Whether the feed is live, and its followers have the changes from before its start. */
+  /** Whether the feed is live, and its followers have the changes from before its start and from before they joined. */
   get hasCaughtUp(): boolean {
-    return this.phase === 'live' && this.followers.every((one) => readAtOf(one) >= this.#liveAt);
+    if (this.phase !== 'live') return false;
+    return [...this.#missedAt].every(([one, at]) => readAtOf(one) >= Math.max(at, this.#liveAt));
+  }
+
+  setFollowers(
+    followers: readonly Follower<Value>[],
+    { hasLingered }: { hasLingered: boolean },
+  ): void {
+    const known = hasLingered ? undefined : this.#missedAt;
+    const missedAtOf = (one: Follower<Value>): number => {
+      const needsReads = one instanceof ListState && one.spec.dependsOn;
+      return known?.get(one) ?? Math.max(this.readAfter, needsReads ? this.reportedAt : 0);
+    };
+    this.followers = followers;
+    this.#missedAt = new Map(followers.map((one) => [one, missedAtOf(one)]));
   }
 
   close(): void {

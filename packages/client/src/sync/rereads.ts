@@ -56,7 +56,9 @@ export class Rereads<Value> {
     if (this.#waiting.has(list)) return;
     const task = this.#running.get(list);
     const neededAt = Math.max(list.neededAt, list.liveAt < Infinity ? list.staleAt : 0);
-    const isNeeded = list.readAt < neededAt && (task?.startedAt ?? 0) < neededAt;
+    // The application's own read does not clear the error of a live list.
+    const isBehind = list.readAt < neededAt || (list.isLive && !!list.error);
+    const isNeeded = isBehind && (task?.startedAt ?? 0) < neededAt;
     if (isNeeded && !this.#waitsForRound(list))
       return ignore(this.#runOnList(list, () => this.#reread(list)));
     if (!task && list.edge) this.#maintain(list, isNeeded, nowMs);
