@@ -199,7 +199,9 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
 
   /** Returns the events after the first bookmark, or the refusal. */
   async #subscribe({ attempts, parts }: Feed): Promise<Events | ExecutionResult> {
-    const onMayMissAccess = () => parts.forEach((at) => this.#mayMissAccess.add(at));
+    const unreported = [...parts];
+    // A second report would reveal that a view was replaced, which hidden writes can cause.
+    const onMayMissAccess = () => unreported.splice(0).forEach((at) => this.#mayMissAccess.add(at));
     let refusal: ExecutionResult = {};
     for (const request of this.#isEnded ? [] : attempts) {
       const started = await this.#deps.subscribe({ ...request, onMayMissAccess });
