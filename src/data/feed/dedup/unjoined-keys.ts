@@ -11,6 +11,7 @@ import { refName } from '../../../replication/replica/cell-ref.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { FeedDeps } from '../feed-options.ts';
 import type { Hub } from '../hub/hub.ts';
+import type { OwnJoins } from '../subscription/contract.ts';
 
 interface Unjoined {
   readonly keyspace: Keyspace;
@@ -21,13 +22,6 @@ interface Unjoined {
   isDue: boolean;
   /** The replicas that were read without finding all of `context`. */
   readFrom?: string | undefined;
-}
-
-/** One subscription's part of `UnjoinedKeys`. */
-export interface OwnJoins {
-  /** Compares a report with the state that the subscriber has after it. Returns false if too many keys are waiting. */
-  track(key: string, reported: Cell, sent: Cell): boolean;
-  hasAny(): boolean;
 }
 
 const checkMs = 1_000;

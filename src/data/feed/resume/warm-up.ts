@@ -9,10 +9,9 @@ import type { ReplicaProgress } from './replica-progress.ts';
 import { keyAfter } from '../../../replication/placement/key-bounds.ts';
 import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
-import type { OwnJoins } from '../dedup/unjoined-keys.ts';
 import type { FeedMemory } from '../feed-memory.ts';
 import type { Selector } from '../selector.ts';
-import type { SubscriptionLimits } from '../subscription/contract.ts';
+import type { OwnJoins, SubscriptionLimits } from '../subscription/contract.ts';
 
 export interface LogContext {
   readonly replica: string;

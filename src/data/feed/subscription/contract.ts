@@ -10,8 +10,14 @@ import type { QueueItem } from './event-queue.ts';
 import type { Hub } from '../hub/hub.ts';
 import type { HolderChange, Holders } from '../keyspaces/holders.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
-import type { OwnJoins } from '../dedup/unjoined-keys.ts';
 import type { Selector } from '../selector.ts';
+
+/** One subscription's part of `UnjoinedKeys`. */
+export interface OwnJoins {
+  /** Compares a report with the state that the subscriber has after it. Returns false if too many keys are waiting. */
+  track(key: string, reported: Cell, sent: Cell): boolean;
+  hasAny(): boolean;
+}
 
 /** A change of one key. */
 export type Update =
