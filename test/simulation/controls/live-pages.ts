@@ -1,4 +1,5 @@
 import type { ChangeEvent } from '../../../src/data/feed/feed.ts';
+import { obstructIdlePages } from '../workloads/live-pages/scenario.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { iteratorOf } from './feeds.ts';
@@ -61,6 +62,7 @@ export const livePageControls: readonly Control[] = [
   {
     name: "a user's feed does not say that it has stalled",
     scenario,
+    script: obstructIdlePages,
     violation: /^no status reports/,
     defects: () => dropping(({ isStalled }) => isStalled),
   },

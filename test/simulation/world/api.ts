@@ -28,8 +28,10 @@ export interface GraphQLRequest {
   readonly variables: object;
 }
 
+const noQuota = {};
+
 export interface ApiOptions {
-  readonly quota?: object;
+  readonly quotaOf?: () => object;
   readonly policy?: DocumentPolicy | undefined;
 }
 
@@ -39,7 +41,11 @@ export class Api {
   readonly #services: Services;
   readonly #engine: Engine;
 
-  constructor(world: World, gateway: Gateway, { quota = {}, policy }: ApiOptions = {}) {
+  constructor(
+    world: World,
+    gateway: Gateway,
+    { quotaOf = () => noQuota, policy }: ApiOptions = {},
+  ) {
     const { process, store } = gateway;
     // Lookups and cascades use the assembled store, so a control must replace that too.
     const assembled = { ...gateway.assembled, store } as AssembledStore;
@@ -66,7 +72,7 @@ export class Api {
         changes: world.options.defects.userFeed?.(feed) ?? feed,
         rules: access.rules,
       },
-      admission: new Admission({ clock: deps.clock, timeouts, quotaOf: () => quota }),
+      admission: new Admission({ clock: deps.clock, timeouts, quotaOf }),
       audit: new AuditLog({ ...deps, signer, entries: new MemoryLog() }),
       tenants: { getOwnTenant: ({ tenant }) => ({ storedName: tenant }) },
     };

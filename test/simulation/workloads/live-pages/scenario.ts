@@ -1,4 +1,5 @@
 import type { Scenario } from '../../scenario.ts';
+import type { Script } from '../../scripts/stage.ts';
 import type { World } from '../../world/world.ts';
 import { geographyOf } from '../regions/geography.ts';
 import { Site } from './site.ts';
@@ -36,3 +37,5 @@ export const livePagesMoving: Scenario = {
   setting: { ...livePages.setting, replicas: 6, initialMembers: 5, moverLeaseMs: 2_500 },
   vary: undefined,
 };
+
+export const obstructIdlePages: Script = ({ world }) => sites.get(world)!.runIdle();

@@ -34,7 +34,7 @@ export class Site {
   readonly #visitors: readonly Visitor[];
   readonly #models: readonly Model[];
   readonly #levels: readonly string[];
-  readonly #isQuotaLow: boolean;
+  #quota: { readonly userSubscriptions?: number };
   readonly #findings: string[] = [];
 
   constructor(world: World) {
@@ -44,10 +44,10 @@ export class Site {
     const { regions } = world.options;
     this.#models = queries.flatMap((query) => query.models);
     const isTrusted = this.#chance(0.3);
-    this.#isQuotaLow = this.#chance(0.1);
+    this.#quota = this.#chance(0.1) ? { userSubscriptions: 2 } : {};
     this.#driver = new SimulatedDriver(world, {
       policy: isTrusted ? trustOnly(queries, this.#models) : undefined,
-      quota: this.#isQuotaLow ? { userSubscriptions: 2 } : {},
+      quotaOf: () => this.#quota,
     });
     countPath('runs with trusted documents', Number(isTrusted));
     const records = (this.#records = new Records(world, this.#driver));
@@ -69,6 +69,10 @@ export class Site {
       ...this.#records.secrets.violations,
       ...this.#visitors.flatMap((visitor) => visitor.inexactCounts()),
     ];
+  }
+
+  get #isQuotaLow(): boolean {
+    return this.#quota.userSubscriptions !== undefined;
   }
 
   async setup(): Promise<void> {
@@ -94,6 +98,22 @@ export class Site {
       await this.#settle();
       if (this.#findings.length > 0) break;
     }
+    this.#close();
+  }
+
+  /** Obstructs idle pages. A failed read or a low quota would report an interruption even if the feed did not. */
+  async runIdle(): Promise<void> {
+    this.#quota = {};
+    for (const visitor of this.#visitors) visitor.open(['QUORUM']);
+    for (let round = 0; round < 8 && this.#findings.length === 0; round++) {
+      await this.#world.sleep(2 * settleMs);
+      await this.#obstruct();
+      await this.#settle();
+    }
+    this.#close();
+  }
+
+  #close(): void {
     for (const { pages, browser } of this.#visitors) {
       for (const page of pages) page.close();
       browser.client.stop();

@@ -37,8 +37,8 @@ export class Visitor {
     this.#random = deps.world.randomFor(`visitor ${browser.user}`);
   }
 
-  open(): void {
-    while (this.pages.length < openPages) this.pages.push(this.#newPage());
+  open(levels = this.#deps.levels): void {
+    while (this.pages.length < openPages) this.pages.push(this.#newPage(levels));
   }
 
   openItemCount(): void {
@@ -102,8 +102,8 @@ export class Visitor {
     this.pages[at] = this.#newPage();
   }
 
-  #newPage(): Page {
-    const { world, queries, levels } = this.#deps;
+  #newPage(levels = this.#deps.levels): Page {
+    const { world, queries } = this.#deps;
     const [board, level] = [this.#pick(sharedBoards), this.#pick(levels)];
     const variables = { board, level, task: this.#knownId('Task') };
     return new Page(world, this.browser, { query: this.#pick(queries), variables });
