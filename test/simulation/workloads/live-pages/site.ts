@@ -107,7 +107,9 @@ export class Site {
     for (const visitor of this.#visitors) visitor.open(['QUORUM']);
     for (let round = 0; round < 8 && this.#findings.length === 0; round++) {
       await this.#world.sleep(2 * settleMs);
-      await this.#obstruct();
+      await this.#obstruct(20);
+      // The next socket may reach the other gateway.
+      await this.#disconnect();
       await this.#settle();
     }
     this.#close();
@@ -180,7 +182,7 @@ export class Site {
   }
 
   /** Keeps the changes from the pages for long. Each page must be current all the same, or report that it is not. */
-  async #obstruct(): Promise<void> {
+  async #obstruct(writes = 6): Promise<void> {
     const world = this.#world;
     world.note('round with an obstacle starts');
     let pages = this.#pages;
@@ -190,7 +192,7 @@ export class Site {
       // A weaker level promises nothing about the other region's writes.
       pages = pages.filter(({ level }) => level === 'QUORUM');
     } else for (const { id } of world.servers) world.network.cut(world.gateways[1]!.name, id);
-    await this.#repeat(6, 100, () => this.#write('QUORUM', 0));
+    await this.#repeat(writes, 100, () => this.#write('QUORUM', 0));
     await world.sleep(1_000);
     const stale = await awaitPages(this.#driver, pages, reportMs, isReported);
     this.#findings.push(...stale.map((sentence) => `no status reports that ${sentence}`));
