@@ -62,7 +62,7 @@ export interface WatchListeners {
 
 /**
  * Tracks what the application watches. A query watches the cache exactly while it has subscribers and is not skipped,
- * and watches anew when its variables change.
+ * and starts a new watch when its variables change.
  */
 export class Watches {
   readonly all = new Set<Watch>();
