@@ -1,4 +1,5 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
+import { Timetable } from '../../src/security/access/feed/timetable.ts';
 import { ada, admin, follow, withAccess } from './support.ts';
 
 const member = "auth.sub in get('members', value.board).users";
@@ -188,3 +189,22 @@ describe('access that only a merge of concurrent writes grants', () => {
     );
   });
 });
+
+test('a view that is replaced without a gap still follows the board of a deleted task', () =>
+  withAccess(
+    async ({ world, here }) => {
+      await here.put(admin, 't', { board: 'b' });
+      await world.sleep(3_000);
+      const take = await follow(here, ada, {});
+      await here.delete(admin, 't');
+      await world.sleep(12_000);
+      const hasEnded = jest.spyOn(Timetable.prototype, 'hasEnded', 'get').mockReturnValueOnce(true);
+      await world.sleep(3_000);
+      hasEnded.mockRestore();
+      expect(take()).toEqual([]);
+      await here.put(admin, 'b', { users: ['ada'] }, { keyspace: 'members' });
+      await world.sleep(2_000);
+      expect(take()).toEqual(['gap']);
+    },
+    { rules: rulesOf(`${member} || timestamp(value.opensAt) <= now`) },
+  ));

@@ -17,6 +17,11 @@ export type ChangeEvent =
       readonly transaction?: string;
       /** A time at which this gateway already had the state, on its monotonic clock. */
       readonly seenMs?: number | undefined;
+      /**
+       * Set for a USER if the state may be older than one that was delivered. Before passing the event on, send a gap and
+       * call this, once for all events that share it. The feed then starts over with its own gap.
+       */
+      readonly requestGap?: () => void;
     }
   /** The key no longer matches the subscription's index selection. */
   | {
@@ -30,6 +35,7 @@ export type ChangeEvent =
       /** The ID of the transaction whose write removed the key from the selection. */
       readonly transaction?: string;
       readonly seenMs?: number | undefined;
+      readonly requestGap?: () => void;
     }
   /** Sent first when the feed is live, after a snapshot, and periodically while the feed is quiet. */
   | {

@@ -13,7 +13,7 @@ import {
 import { compose } from '../../../src/replication/coordinator/write/compose.ts';
 import { mergedVersions } from '../../../src/replication/merging/merged-cell.ts';
 import { edit } from '../../merging/world.ts';
-import { isolate, watch, withIndex } from '../live/support.ts';
+import { interceptReads, isolate, watch, withIndex } from '../live/support.ts';
 import { caller, follow, simulated } from '../simulated.ts';
 
 test.each(['SIBLINGS', 'MERGE'])(
@@ -121,37 +121,62 @@ test.each([
     ),
 );
 
-test('a resumed subscription repairs a join that no replica has, without a gap', () =>
-  simulated(
-    async (world) => {
-      const [here, there] = world.gateways;
-      const keyspace = await world.createKeyspace('t', 'k', {});
-      const { ref } = world.place(keyspace, 'x');
-      const open = await follow(here, { keyspace: 'k' });
-      await world.sleep(2_000);
-      const { clock } = here.assembled.deps;
-      const ids = world.servers.map(({ id }) => id);
-      nowUs = Math.floor(clock.nowMs()) * 1000;
-      const [first, retry] = ['a', 'b'].map((actor) => swap(emptyCell, actor, put));
-      for (const [at, next] of [first, replace(retry)].entries())
-        await here.assembled.cluster
-          .replica(ids[at])
-          .swap(ref, { expected: 0n, next }, { deadlineMs: clock.monotonicMs() + 1_000 });
-      await world.sleep(800);
-      expect(open.lines.at(-1)).toBe('x=1|2');
-      await here.feed.close();
-      const { lines } = await follow(there, { keyspace: 'k', after: open.cursor });
-      await world.sleep(4_000);
-      const { cell } = await world.servers[0].replica.read(ref);
-      expect([cell.context.size, lines]).toEqual([2, []]);
-    },
-    { withoutHints: true },
-  ));
+describe.each([{ index: null, equal: null }, {}])('%j resumes with a first attempt', (args) => {
+  test.each([
+    ['without it', undefined, []],
+    ['with a gap if its replica is down', 0, ['gap']],
+    ["with a gap if the retry's replica is down", 1, ['gap']],
+  ])('and continues %s', (_name, down, gaps) => {
+    let silent;
+    const log = interceptReads(async (read, { replica }) => {
+      const page = await read();
+      return replica === silent ? new Promise(() => undefined) : page;
+    });
+    return withIndex(
+      async ({ world, here, there }) => {
+        const { ref } = world.place(await here.store.keyspace(caller, 'k'), 'x');
+        const { clock } = there.assembled.deps;
+        const ids = world.servers.map(({ id }) => id);
+        const store = (at, next) =>
+          there.assembled.cluster
+            .replica(ids[at])
+            .swap(ref, { expected: 0n, next }, { deadlineMs: clock.monotonicMs() + 1_000 });
+        const duesOf = ({ entries }) =>
+          entries.get('x')?.entry.live.map(({ value }) => JSON.parse(value).due);
+        const open = await watch(here, args);
+        await world.sleep(2_000);
+        // No read of this gateway spreads the first attempt.
+        jest.spyOn(here.store, 'get').mockReturnValue(new Promise(() => undefined));
+        nowUs = Math.floor(clock.nowMs()) * 1000;
+        const attempt = (actor) => swapped(emptyCell, actor, { ...keyed, value: taskDue(1) });
+        await store(0, attempt('a'));
+        await world.sleep(20_000);
+        nowUs = Math.floor(clock.nowMs()) * 1000;
+        const retry = attempt('b');
+        const replaced = swapped(retry, 'b', { value: taskDue(2), seen: seenOf(retry) });
+        silent = ids[1];
+        await store(1, replaced);
+        await store(2, replaced);
+        await world.sleep(900);
+        expect(duesOf(open).sort()).toEqual([1, 2]);
+        await here.feed.close();
+        silent = undefined;
+        world.servers[down]?.crash();
+        const resumed = await watch(there, { ...args, after: open.cursor });
+        await world.sleep(12_000);
+        expect(resumed.log.filter((line) => line === 'gap')).toEqual(gaps);
+        if (gaps.length === 0) expect(duesOf(resumed)).toEqual([2]);
+      },
+      { withoutHints: true, retireEveryMs: 0, defects: { log } },
+    );
+  });
+});
+
+const taskDue = (due) => JSON.stringify({ owner: 'ada', due });
 
 let nowUs = 1_000;
 
-/** Returns the log row of one swap. */
-function swap(cell, incarnation, ...changes) {
+function swapped(cell, incarnation, ...changes) {
   const group = changes.map((change, n) => ({
     change: {
       writeId: `w${nowUs} ${n}`,
@@ -162,9 +187,11 @@ function swap(cell, incarnation, ...changes) {
     },
   }));
   const clocks = { clock: { nowMs: () => 0 }, hybridClock: { tick: () => (nowUs += 10) } };
-  const next = finish(compose({ cell }, group, { incarnation, ...clocks })).cell;
-  return decodeCell({ ...encodeCell(next), outcomes: '' });
+  return finish(compose({ cell }, group, { incarnation, ...clocks })).cell;
 }
+
+/** Returns the log row of one swap. */
+const swap = (...args) => decodeCell({ ...encodeCell(swapped(...args)), outcomes: '' });
 
 function lastValues(rows, { merges = false, linker = new AttemptLinker() } = {}) {
   const seen = new SeenKeys({

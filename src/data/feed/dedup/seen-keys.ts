@@ -119,6 +119,11 @@ export class SeenKeys {
     return this.#records.size;
   }
 
+  /** The latest write time (µs since 1970) of the states so far. */
+  get newestUs(): number {
+    return this.#newestUs;
+  }
+
   get evictions(): number {
     return this.#evictions;
   }

@@ -1,7 +1,6 @@
 import type { Cancel } from '../../../base/runtime/clock.ts';
 import { detached } from '../../../base/runtime/detached.ts';
 import { mayHaveDuplicates } from '../../../replication/causality/attempt-linker.ts';
-import type { Cell } from '../../../replication/causality/cell.ts';
 import {
   includes,
   merge,
@@ -11,12 +10,21 @@ import { refName } from '../../../replication/replica/cell-ref.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { FeedDeps } from '../feed-options.ts';
 import type { Hub } from '../hub/hub.ts';
-import type { OwnJoins } from '../subscription/contract.ts';
+import type { FeedCursor } from '../resume/feed-cursor.ts';
+import type { Joining, OwnJoins } from '../subscription/contract.ts';
+
+/** Keeps a subscriber's cursors from passing the last report of a key. */
+interface Hold {
+  readonly name: string;
+  readonly before: FeedCursor | undefined;
+  /** Later holds have higher numbers, and no earlier cursors. */
+  readonly order: number;
+}
 
 interface Unjoined {
   readonly keyspace: Keyspace;
   readonly key: string;
-  readonly subscribers: WeakSet<OwnJoins>;
+  readonly holds: WeakMap<OwnJoins, Hold>;
   context: VersionVector;
   /** False until the next check, because the replicas normally get each other's writes by then. */
   isDue: boolean;
@@ -25,6 +33,8 @@ interface Unjoined {
 }
 
 const checkMs = 1_000;
+/** A gap is cheaper than reading the logs from an older cursor. */
+const maxHoldMs = 60_000;
 const [maxKeys, maxReadsPerCheck] = [10_000, 100];
 
 /**
@@ -35,8 +45,9 @@ export class UnjoinedKeys {
   readonly #deps: FeedDeps;
   readonly #hub: Hub;
   readonly #keys = new Map<string, Unjoined>();
-  /** The subscribers that may have a key. The others need no search. */
-  readonly #waiting = new WeakSet<OwnJoins>();
+  /** Each subscriber's first hold, which may have ended since. */
+  readonly #firstHolds = new WeakMap<OwnJoins, Hold>();
+  #holdCount = 0;
   #cancel: Cancel | undefined;
 
   constructor(deps: FeedDeps, hub: Hub) {
@@ -46,22 +57,39 @@ export class UnjoinedKeys {
 
   open(keyspace: () => Keyspace): OwnJoins {
     const own: OwnJoins = {
-      track: (key, reported, sent) => this.#track(own, keyspace(), key, { reported, sent }),
-      hasAny: () => {
-        if (!this.#waiting.has(own)) return false;
-        if (this.#keys.values().some(({ subscribers }) => subscribers.has(own))) return true;
-        this.#waiting.delete(own);
-        return false;
+      track: (key, joining) => this.#track(own, keyspace(), key, joining),
+      holdBack: (cursor, newestUs) => {
+        const hold = this.#firstHoldOf(own);
+        if (!hold) return cursor;
+        const isRecent = hold.before && cursor.createdAtMs - hold.before.createdAtMs <= maxHoldMs;
+        // A read that misses a replica would end with a gap too.
+        if (!isRecent || !cursor.points.keys().every((id) => this.#hub.isLive(id)))
+          return { ...cursor, staleAtMs: 0 };
+        // A report that is not newer than the horizon makes a resumed subscription read its key.
+        return { ...cursor, ...hold.before, horizonUs: Math.max(cursor.horizonUs, newestUs) };
       },
     };
     return own;
+  }
+
+  #firstHoldOf(own: OwnJoins): Hold | undefined {
+    const known = this.#firstHolds.get(own);
+    if (!known || this.#keys.get(known.name)?.holds.get(own) === known) return known;
+    let first: Hold | undefined;
+    for (const { holds } of this.#keys.values()) {
+      const hold = holds.get(own);
+      if (hold && hold.order < (first?.order ?? Infinity)) first = hold;
+    }
+    if (first) this.#firstHolds.set(own, first);
+    else this.#firstHolds.delete(own);
+    return first;
   }
 
   #track(
     own: OwnJoins,
     keyspace: Keyspace,
     key: string,
-    { reported, sent }: Record<'reported' | 'sent', Cell>,
+    { reported, sent, before }: Joining,
   ): boolean {
     const isUnjoined = !includes(reported.context, sent.context) && mayHaveDuplicates(sent);
     if (!isUnjoined && this.#keys.size === 0) return true;
@@ -72,12 +100,13 @@ export class UnjoinedKeys {
       if (known && includes(reported.context, known.context)) this.#keys.delete(name);
       return true;
     }
-    const subscribers = (known?.subscribers ?? new WeakSet()).add(own);
-    this.#waiting.add(own);
+    const hold = { name: detached(name), before, order: before ? ++this.#holdCount : 0 };
+    const holds = (known?.holds ?? new WeakMap<OwnJoins, Hold>()).set(own, hold);
+    if (!before || !this.#firstHolds.has(own)) this.#firstHolds.set(own, hold);
     if (!known) {
       if (this.#keys.size >= maxKeys) return false;
-      const state = { keyspace, key: detached(key), subscribers, context, isDue: false };
-      this.#keys.set(detached(name), state);
+      const state = { keyspace, key: detached(key), holds, context, isDue: false };
+      this.#keys.set(hold.name, state);
       this.#schedule();
     } else if (!includes(known.context, context))
       [known.context, known.readFrom] = [merge(known.context, context), undefined];

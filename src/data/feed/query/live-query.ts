@@ -63,8 +63,10 @@ export interface QueryOwner {
   emit(update: Update): void;
   /** `reason` is a key of `gapReasons`. */
   onGap(reason: string): void;
-  /** Called if a state that follows may be older than the client's. */
-  onBehind(): void;
+  /** Called if the key's next state may be older than the client's. */
+  onBehind(key: string): void;
+  /** Called once `seen` has a report, before any update that it causes. */
+  onOffered(change: Change): void;
 }
 
 /** A key whose change concerns the query, until the change is confirmed and sent. */
@@ -77,6 +79,8 @@ interface Unsettled {
   readonly listedBy: Set<string>;
   /** See `LiveQueryOptions.read`. */
   doubted?: Cell | undefined;
+  /** True if the client may have a later state than the next one, which it must get even if it once had it. */
+  isBehind?: boolean;
 }
 
 /** Each key that has changed since an older release's cursor needs a read. Beyond this many, a gap is cheaper. */
@@ -142,9 +146,14 @@ export class LiveQuery {
     this.#expiries.start();
   }
 
+  /** A cursor that leads back to every key that is still to be read. */
+  get heldCursor(): FeedCursor | undefined {
+    return this.#reads.oldestCursor;
+  }
+
   /** Makes resuming from a cursor cover every unsent update, by moving it back. */
   holdBack(cursor: FeedCursor): FeedCursor {
-    const earlier = this.#reads.oldestCursor;
+    const earlier = this.heldCursor;
     // The client may have states up to now, whatever the time of that cursor.
     const horizonUs = Math.max(cursor.horizonUs, cursor.createdAtMs * 1000);
     return this.withStaleTime(earlier ? { ...earlier, horizonUs } : cursor);
@@ -199,7 +208,7 @@ export class LiveQuery {
       this.#noteListing(replica, state, concern);
       if (isNew && (isPast || this.#isLate(change))) this.#readSoon(key, true);
     }
-    this.#confirm(state, reports);
+    this.#confirm(state, change, reports);
   }
 
   /** Forgets everything after a gap, because the client reads again. */
@@ -237,9 +246,11 @@ export class LiveQuery {
   }
 
   /** A lock cannot make a key enter, but it can confirm an earlier report or show that the report's round lost. */
-  #reportLock(replica: string, { key, cell }: Change): void {
+  #reportLock(replica: string, change: Change): void {
+    const { key, cell } = change;
     const state = this.#unsettled.get(key);
-    if (state && this.#options.seen.lastEmitted(key)) this.#confirm(state, [[replica, cell]]);
+    if (state && this.#options.seen.lastEmitted(key))
+      this.#confirm(state, change, [[replica, cell]]);
   }
 
   /** Returns the key's latest reports that the query has not had, except those that the change replaces. */
@@ -289,10 +300,11 @@ export class LiveQuery {
   }
 
   /** Sends the state that the reports confirm, and arranges a read if they do not settle the key. */
-  #confirm(state: Unsettled, reports: readonly Report[]): void {
+  #confirm(state: Unsettled, change: Change, reports: readonly Report[]): void {
     const { seen } = this.#options;
     const { key } = state;
     const confirmedBy = this.#offer(state, reports);
+    this.#owner.onOffered(change);
     if (state.doubted || !seen.lastEmitted(key)) this.#readSoon(key, true);
     // A state may never get enough reports: a replica may have logged it before the subscription, or as a copied row.
     else if (seen.hasPending(key) || this.#isListedByFew(state)) this.#readSoon(key, false);
@@ -331,7 +343,10 @@ export class LiveQuery {
     if (doubted) state.doubted = undefined;
     // A state that was sent at ONE may be newer than the quorum's.
     const isEvicted = state.listedBy.size > 0 && !seen.needsConfirmation && !seen.lastEmitted(key);
-    if (doubted ? !result?.isComplete : isEvicted) this.#owner.onBehind();
+    if (doubted ? !result?.isComplete : isEvicted) {
+      state.isBehind = true;
+      this.#owner.onBehind(key);
+    }
     return result?.cell;
   }
 
@@ -370,9 +385,9 @@ export class LiveQuery {
   #decide(entry: TimedEntry, confirmedBy: number): Update | undefined {
     const { seen } = this.#options;
     const { key, cell, live, atMs } = entry;
-    const isKnown = live.length > 0 && this.#sent.get(cell) === live.length;
-    const isMatch = isKnown || this.#matches(entry);
     const state = this.#unsettled.get(key);
+    const isKnown = this.#isKnown(entry, state);
+    const isMatch = isKnown || this.#matches(entry);
     this.#skipped?.settle(key, isMatch ? cell : undefined);
     const isListed = !isMatch || !this.#unlisted.has(key);
     if (isListed && !this.#reads.has(key) && !seen.hasPending(key)) this.#settle(key);
@@ -388,6 +403,14 @@ export class LiveQuery {
       atMs,
       confirmedBy: confirmedBy || seen.requiredReports(key),
     };
+  }
+
+  #isKnown({ cell, live }: Entry, state: Unsettled | undefined): boolean {
+    if (state?.isBehind) {
+      this.#sent.delete(cell);
+      state.isBehind = false;
+    }
+    return live.length > 0 && this.#sent.get(cell) === live.length;
   }
 
   #leave({ key, cell, atMs }: TimedEntry, state: Unsettled | undefined): Update | undefined {

@@ -132,7 +132,6 @@ export class CatchUp {
     const readRecent = (query: RecentQuery) => this.#options.hub.recentChanges.read(replica, query);
     return {
       ...this.#options,
-      unjoined: this.#options.after && this.#options.unjoined,
       replica,
       progress,
       session,

@@ -11,7 +11,7 @@ import { clockSlackUs, newestTimeUs } from '../dedup/newest.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
 import type { FeedMemory } from '../feed-memory.ts';
 import type { Selector } from '../selector.ts';
-import type { OwnJoins, SubscriptionLimits } from '../subscription/contract.ts';
+import type { SubscriptionLimits } from '../subscription/contract.ts';
 
 export interface LogContext {
   readonly replica: string;
@@ -21,7 +21,6 @@ export interface LogContext {
   readonly readRecent: (query: RecentQuery) => Promise<RecentChanges>;
   readonly selector: Selector;
   readonly seen: SeenKeys;
-  readonly unjoined?: OwnJoins | undefined;
   readonly memory?: FeedMemory | undefined;
   readonly clock: Clock;
   readonly limits: SubscriptionLimits;
@@ -78,8 +77,6 @@ export async function warmUp(context: LogContext): Promise<void> {
   for (const { key, cell, expired, isLock } of results.flatMap(({ changes }) => changes)) {
     if (!expired && newestTimeUs(cell) <= horizonUs) continue;
     seen.offer(replica, key, { cell, expired, isLock, isWarmUp: true });
-    // The gateway that sent this join may have failed before it could repair the key.
-    context.unjoined?.track(key, cell, seen.lastEmitted(key) ?? cell);
   }
   progress.isWarmedUp = true;
 }

@@ -12,11 +12,20 @@ import type { HolderChange, Holders } from '../keyspaces/holders.ts';
 import type { SeenKeys } from '../dedup/seen-keys.ts';
 import type { Selector } from '../selector.ts';
 
+/** A report, and the state that the subscriber has after it. */
+export interface Joining {
+  readonly reported: Cell;
+  readonly sent: Cell;
+  /** A cursor that leads back to the report, if there is one. */
+  readonly before: FeedCursor | undefined;
+}
+
 /** One subscription's part of `UnjoinedKeys`. */
 export interface OwnJoins {
-  /** Compares a report with the state that the subscriber has after it. Returns false if too many keys are waiting. */
-  track(key: string, reported: Cell, sent: Cell): boolean;
-  hasAny(): boolean;
+  /** Returns false if too many keys are waiting. */
+  track(key: string, joining: Joining): boolean;
+  /** Makes a resume from the cursor read the waiting keys, or start with a gap. The subscriber has no write after `newestUs`. */
+  holdBack(cursor: FeedCursor, newestUs: number): FeedCursor;
 }
 
 /** A change of one key. */
@@ -42,7 +51,7 @@ export type Update =
 
 /** A subscription's output, before it is converted to an API event. */
 export type FeedMessage =
-  | (Update & { readonly cursor: FeedCursor })
+  | (Update & { readonly cursor: FeedCursor; readonly requestGap?: () => void })
   | { readonly kind: 'bookmark'; readonly cursor: FeedCursor; readonly isStalled?: boolean }
   | { readonly kind: 'gap'; readonly cursor: FeedCursor; readonly reason: string };
 
@@ -107,6 +116,8 @@ export interface SubscriptionOptions<T> extends CommonOptions {
   readonly reportsSkipped?: boolean | 'once' | undefined;
   /** See `ChangesArguments.onLogged`. */
   readonly onLogged?: ((key: string, cell: Cell, hasEvent: boolean) => void) | undefined;
+  /** True if access rules decide which events the subscriber gets. */
+  readonly mayHideKeys: boolean;
   /** Set at ONE, if a retry can be minted twice. */
   readonly unjoined?: OwnJoins | undefined;
   readonly limits: SubscriptionLimits;

@@ -207,7 +207,7 @@ function assemble(shared: SharedFeedState, parts: Parts): Subscription<ChangeEve
   const [seen, lookup] = [createSeen(shared, parts), lookupOf(shared, parts)];
   const snapshot = args.snapshot ? () => readSnapshot(reading) : undefined;
   const { reportsSkipped } = args;
-  const base = { ...common, ...observersOf(shared, parts) };
+  const base = { ...common, ...observersOf(shared, parts), mayHideKeys: caller.role === 'USER' };
   const options = { ...base, selector, toEvent, limits, reportsSkipped, seen, lookup, snapshot };
   if (!selections) return new Subscription(options);
   const { queries, catchUpLimiter } = common.hub;
@@ -312,6 +312,8 @@ function replayCursor(nowMs: number, epoch: number): FeedCursor {
   return { createdAtMs: nowMs, subscribedAtMs: nowMs, epoch, horizonUs: 0, points: new Map() };
 }
 
+const gapRequestOf = ({ requestGap }: { requestGap?: () => void }) => requestGap && { requestGap };
+
 function createEventFactory(options: {
   deps: FeedDeps;
   caller: Caller;
@@ -343,6 +345,7 @@ function createEventFactory(options: {
           cursor,
           key,
           seenMs,
+          ...gapRequestOf(message),
           ...(skipped && { skipped }),
           ...(isUncertain && { isUncertain }),
           ...(transaction === undefined ? {} : { transaction }),
@@ -358,6 +361,7 @@ function createEventFactory(options: {
           entry,
           seenMs,
           confirmedBy: message.confirmedBy,
+          ...gapRequestOf(message),
           ...transactionOf(message.cell, nowMs),
           // Signed lazily, because most operations do not select it.
           get session() {

@@ -24,6 +24,7 @@ import {
 } from './contract.ts';
 import type { LiveQuery, QueryOwner } from '../query/live-query.ts';
 import type { Concern } from '../hub/query-router.ts';
+import { OlderStates } from './older-states.ts';
 import { RepairBudget } from './repair-budget.ts';
 import { StallWatch } from './stall-watch.ts';
 import { withPauses } from '../../../base/runtime/pauses.ts';
@@ -51,8 +52,8 @@ export class Subscription<T> implements Subscriber {
   /** Live steps that arrived during catch-up. All replicas share one buffer, which preserves the hub's causal order. */
   #buffered: FeedStep[] = [];
   #busy = false;
-  /** The eviction count at the last `behind` gap. The gap is repeated only after further evictions. */
-  #evictionsAtWarning: number | undefined;
+  /** Created on demand. */
+  #older: OlderStates | undefined;
   /** True if no replica has reported since the last gap, so the client's reread covers every queued step. */
   #isCoveredByGap = false;
   #wasReset = false;
@@ -87,7 +88,8 @@ export class Subscription<T> implements Subscriber {
       cursor: () => this.#lastCursor ?? this.#cursor(),
       emit: (update) => this.#emit({ ...update, cursor: this.#cursor() }),
       onGap: (reason) => this.#emitGap(reason),
-      onBehind: () => this.#warnOfOlderStates(),
+      onBehind: (key) => this.#warnOfOlderStates(key),
+      onOffered: (change) => this.#trackJoin(change),
     });
   }
 
@@ -269,6 +271,7 @@ export class Subscription<T> implements Subscriber {
     const { seen } = this.#options;
     seen.recordRead(key, cell);
     this.#progress.raiseHorizon(newestTimeUs(cell));
+    this.#trackJoin({ key, cell }, false);
     const state = { key, cell: seen.lastEmitted(key) ?? cell, confirmedBy };
     this.#emit({ kind: 'changed', cursor: this.#cursor(), ...state });
   }
@@ -352,10 +355,14 @@ export class Subscription<T> implements Subscriber {
     ));
   }
 
-  #trackJoin({ key, cell }: Change): void {
+  /** `isReplayed` is true if a resume from before this report would read its key. */
+  #trackJoin(report: Pick<Change, 'key' | 'cell' | 'isLock'>, isReplayed = !report.isLock): void {
     const { seen, unjoined } = this.#options;
-    const sent = unjoined && seen.lastEmitted(key);
-    if (sent && !unjoined.track(key, cell, sent)) this.#repairs.requireGap();
+    const sent = unjoined && seen.lastEmitted(report.key);
+    if (!sent) return;
+    const before = isReplayed ? (this.#query?.heldCursor ?? this.#lastCursor) : undefined;
+    if (!unjoined.track(report.key, { reported: report.cell, sent, before }))
+      this.#repairs.requireGap();
   }
 
   #applyToQuery(query: LiveQuery, step: FeedStep & { kind: 'change' }, isPast: boolean) {
@@ -363,7 +370,6 @@ export class Subscription<T> implements Subscriber {
     const report = (concern: Concern): void => {
       this.#progress.advance(step);
       if (!this.queue.closed) query.report(replica, change, concern, isPast);
-      this.#trackJoin(change);
     };
     const concern = withPauses(this.#options.clock, () => query.concernOf(change));
     if (concern instanceof Promise) return concern.then(report, () => this.#emitGap('unread'));
@@ -418,7 +424,7 @@ export class Subscription<T> implements Subscriber {
       return;
     }
     const hasForgotten = after !== undefined || this.#wasReset || seen.evictions > 0;
-    if (!current.isComplete && hasForgotten) this.#warnOfOlderStates();
+    if (!current.isComplete && hasForgotten) this.#warnOfOlderStates(key);
     const newState = seen.recordRead(key, current.cell);
     if (newState) {
       this.#progress.raiseHorizon(newestTimeUs(newState));
@@ -429,17 +435,19 @@ export class Subscription<T> implements Subscriber {
     this.#emitOffered(step, seen.offer(step.replica, key, { cell, expired, isAfterLookup: true }));
   }
 
-  #warnOfOlderStates(): void {
-    const { seen, clock } = this.#options;
-    this.#progress.raiseHorizon(clock.nowMs() * 1000);
-    if (this.#evictionsAtWarning === seen.evictions) return;
-    this.#evictionsAtWarning = seen.evictions;
-    // The client's read may miss a state that was sent at ONE, which its next report must then send again.
-    this.#resetSeen();
-    this.#emit({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
+  #warnOfOlderStates(key: string): void {
+    this.#progress.raiseHorizon(this.#options.clock.nowMs() * 1000);
+    this.#older ??= new OlderStates(this.#options, () => {
+      // The client's read may miss a state that was sent at ONE, which its next report must then send again.
+      this.#resetSeen();
+      this.#emit({ kind: 'gap', reason: gapReasons['behind'] ?? '', cursor: this.#cursor() });
+    });
+    this.#older.add(key);
   }
 
-  #emit(message: FeedMessage): void {
+  #emit(given: FeedMessage): void {
+    const requestGap = 'key' in given && this.#older?.gapRequestFor(given.key);
+    const message = requestGap ? { ...given, requestGap } : given;
     const seenMs = this.#options.clock.monotonicMs();
     const item = toQueueItem(message, () => this.#toEvent(message, seenMs));
     if (!this.queue.push(item)) this.#overflow();
@@ -520,7 +528,7 @@ export class Subscription<T> implements Subscriber {
    * position, which skips changes to other keys.
    */
   #cursor(exactReplica?: string): FeedCursor {
-    const { clock, subscribedAtMs, hub, epoch, seen } = this.#options;
+    const { clock, subscribedAtMs, hub, epoch, seen, unjoined } = this.#options;
     const isIdle = this.#inbox.length === 0 && !this.#busy;
     this.#lastCursor = this.#progress.cursor({
       replicas: this.holders.replicas,
@@ -532,14 +540,8 @@ export class Subscription<T> implements Subscriber {
         isIdle && replica !== exactReplica ? hub.dispatchedPosition(replica) : undefined,
     });
     const cursor = this.#query?.holdBack(this.#lastCursor) ?? this.#lastCursor;
-    return this.#awaitsRepair() ? { ...cursor, staleAtMs: 0 } : cursor;
-  }
-
-  /** Returns true if a subscription that resumed elsewhere would not know of a key that is still to be read. */
-  #awaitsRepair(): boolean {
-    const { unjoined, hub } = this.#options;
-    if (this.#budget?.isGapDue) return true;
-    // While every log can be read, the retry's own row hides the first attempt.
-    return !!unjoined && !this.holders.replicas.every((id) => hub.isLive(id)) && unjoined.hasAny();
+    // A subscription that resumed elsewhere would not know of the keys that are still to be read.
+    if (this.#budget?.isGapDue) return { ...cursor, staleAtMs: 0 };
+    return unjoined?.holdBack(cursor, seen.newestUs) ?? cursor;
   }
 }

@@ -2,6 +2,7 @@ import { StoreError } from '../../../base/errors.ts';
 import type { ChangeEvent, ChangesArguments } from '../../../data/feed/change-event.ts';
 import { evictedError } from '../../../data/feed/feed-memory.ts';
 import type { Events, FilteredArguments, LiveFilter } from '../../../data/feed/filter-contract.ts';
+import { gapReasons as feedGapReasons } from '../../../data/feed/resume/replica-progress.ts';
 import { eventSize } from '../../../data/feed/subscription/contract.ts';
 import { EventQueue } from '../../../data/feed/subscription/event-queue.ts';
 import { rulesCacheMs } from '../../../data/metadata/keyspaces/directory.ts';
@@ -51,6 +52,7 @@ export class ViewSubscription {
   #isInSnapshot: boolean;
   #isStalled = false;
   #endsWithGap = false;
+  #lastGapRequest: EntryChanged['requestGap'];
   #hasFailed = false;
   /** Events, gaps and view changes are handled one at a time, in order. */
   #work: Promise<void> = Promise.resolve();
@@ -209,7 +211,7 @@ export class ViewSubscription {
     const outcome = await this.#tracker.classify(entry, view);
     this.#cursor = event.cursor;
     if (outcome === 'CHANGED') this.#pushChange(event, entry);
-    else this.#pushDeparture(outcome, key, event.transaction);
+    else this.#pushDeparture(outcome, event, event.transaction);
   }
 
   async #handleHidden(event: EntryChanged, view: View): Promise<void> {
@@ -221,7 +223,7 @@ export class ViewSubscription {
     // A snapshot has an entry for each key that was named, even if the key is absent.
     else if (this.#isInSnapshot && keys.length > 0 && !this.#currentFilter)
       this.#pushChange(event, absentEntry(entry));
-    else this.#pushDeparture(outcome, entry.key);
+    else this.#pushDeparture(outcome, event);
   }
 
   async #handleDeparture(event: EntryLeft): Promise<void> {
@@ -234,10 +236,10 @@ export class ViewSubscription {
       outcome = await tracker.classifySkipped(view?.visiblePart(skipped) ?? skipped);
     this.#cursor = event.cursor;
     // The write that removed the key may also have hidden it.
-    if (view?.isDecided === false) this.#pushDeparture(outcome, key);
+    if (view?.isDecided === false) this.#pushDeparture(outcome, event);
     // The gap cannot wait, because this subscriber could resume from a cursor that has passed the event.
     else if (outcome === 'UNKNOWN') await this.#sendGap(gapReasons.untracked);
-    else this.#pushDeparture(outcome, key, event.transaction);
+    else this.#pushDeparture(outcome, event, event.transaction);
   }
 
   /** Replaces the view if it is outdated. Returns false if the source's event must be dropped. */
@@ -303,6 +305,7 @@ export class ViewSubscription {
     // A seed without a gap would lose the keys whose departures are still in the source's queue.
     const keepsKeys = reason === undefined && view.isUniform && view.continues(old);
     const hasSameKeys = keepsKeys || (await this.#tracker.seed(view));
+    if (reason === undefined) await view.keepLookups(old);
     old.compareTimes();
     const isSame = view.continues(old) && (view.isUniform || hasSameKeys || !old.isOutdated);
     this.#setView(view);
@@ -363,19 +366,30 @@ export class ViewSubscription {
   }
 
   #pushChange(event: EntryChanged, entry: EntryChanged['entry']): void {
+    this.#warnOfOlderState(event);
     const cursor = this.#publicCursor();
     if (this.#view) this.#push(userChange(this.#deps.signer, event, { entry, cursor }));
     // A copy of the event would sign its session token.
     else this.#push(Object.create(event, { cursor: { value: cursor } }) as ChangeEvent);
   }
 
-  #pushDeparture(outcome: Outcome, key: string, id?: string): void {
+  #pushDeparture(outcome: Outcome, event: EntryChanged | EntryLeft, id?: string): void {
     if (outcome === 'UNKNOWN') this.#gaps.request('untracked');
     if (outcome !== 'LEFT') return;
+    this.#warnOfOlderState(event);
+    const { key } = 'entry' in event ? event.entry : event;
     const transaction = this.#view
       ? userTransaction(this.#deps.signer, this.#caller.tenant, id)
       : id !== undefined && { transaction: id };
     this.#push({ __typename: 'EntryLeft', cursor: this.#publicCursor(), key, ...transaction });
+  }
+
+  /** The source leaves this gap to the view, because it would reveal a hidden key. */
+  #warnOfOlderState({ requestGap }: EntryChanged | EntryLeft): void {
+    if (!requestGap || requestGap === this.#lastGapRequest) return;
+    this.#lastGapRequest = requestGap;
+    this.#pushGap(feedGapReasons['behind'] ?? '');
+    requestGap();
   }
 
   #pushGap(reason: string): void {

@@ -270,6 +270,13 @@ export class View {
     return this.isUniform || this.request.rules === old.request.rules;
   }
 
+  /** Follows the old view's lookups too. Clients rely on none being dropped without a gap, even if its rows are gone. */
+  async keepLookups(old: View): Promise<void> {
+    if (!this.mayMissAccess || this.#isPartial || !this.continues(old)) return;
+    const kept = [...old.request.lookups.values()];
+    await this.#settle(() => kept.map(({ keyspace, key }) => this.request.lookup(keyspace, key)));
+  }
+
   /** Marks the view as outdated if the rules, the time or the given reads of its lookups have changed it. */
   compare(keyspace: Keyspace, reads: ReadonlyMap<string, Lookup>): void {
     const { request } = this;
@@ -321,7 +328,7 @@ export class View {
   async verify(keyspace: Keyspace, change: Change, isHeld: boolean): Promise<void> {
     const { deps, caller, lookups } = this.request;
     // Its lookups would otherwise grow, and be reread, without bound.
-    if (this.#hasTooManyLookups(2)) this.#isOutdated = true;
+    if (this.#hasTooManyLookups(2)) this.#isInterrupted = true;
     const nowMs = deps.coordinator.clock.monotonicMs();
     const { seenMs = nowMs } = change;
     const revealing = this.#looksUp ? await this.#lookupsRevealing(change, isHeld) : [];
