@@ -1,5 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { parse } from 'graphql';
+import { SyncData } from '../../packages/client/src/sync/sync-data.ts';
 import { View } from '../../src/security/access/feed/view.ts';
 import { server } from './checkers/application/history.ts';
 import { runScenario } from './run.ts';
@@ -42,7 +43,9 @@ async function withPage(field: string, body) {
     const textOf = (data) => JSON.stringify(data, (key, one) => (key[0] === '_' ? undefined : one));
     const isCurrent = async () =>
       textOf(query.getCurrentResult().data) === textOf(await send('ada', `{ ${field} }`));
-    await body({ world, mutate, query, requests, isCurrent });
+    const ticks = jest.spyOn(SyncData.prototype, 'tick').mock;
+    const digests = () => [...new Set(ticks.contexts)].flatMap((data) => [...data.digests.keys()]);
+    await body({ world, mutate, query, requests, isCurrent, digests });
     browser.client.stop();
   }
   const scenario = { ...livePages, vary: undefined, setup, check: () => [] };
@@ -109,8 +112,58 @@ test.each([
   }),
 );
 
+test.each(pages.flatMap((page) => ['created', 'moved'].map((how) => [page, how])))(
+  '%s is not confirmed by a task that was %s in another instant of access',
+  (page, how) =>
+    withPage(page, async ({ world, mutate, query, isCurrent }) => {
+      const { verify } = View.prototype;
+      let removal = Promise.withResolvers();
+      jest.spyOn(View.prototype, 'verify').mockImplementation(async function (...args) {
+        await removal.promise;
+        return verify.apply(this, args);
+      });
+      const leave = async (board) => {
+        await mutate(`updateBoard(id: "${board}", input: { members: [] }) { id }`);
+        await world.sleep(1_500);
+        removal.resolve();
+        await world.sleep(1_000);
+        removal = Promise.withResolvers();
+      };
+      await mutate('createBoard(input: { id: "next", members: ["ada"] }) { id }');
+      query.subscribe(() => undefined);
+      await reads['a refetch']({ world, mutate, query });
+      await world.sleep(4_000);
+      await leave('new');
+      await mutate(
+        how === 'moved'
+          ? 'updateTask(id: "a", input: { boardId: "next" }) { id }'
+          : 'createTask(input: { id: "aa", boardId: "next", tagId: "new" }) { id }',
+      );
+      await world.sleep(6_000);
+      await leave('next');
+      const wasCurrent = await isCurrent();
+      await world.sleep(10_000);
+      expect([wasCurrent, await isCurrent()]).toEqual([false, true]);
+    }),
+);
+
+test.each(pages)('the digests of %s change with visible tasks alone', (page) =>
+  withPage(page, async ({ mutate, query, digests }) => {
+    const digestsAfter = async (fields) => {
+      await mutate(fields);
+      await query.refetch();
+      return digests();
+    };
+    const before = await digestsAfter('updateBoard(id: "new", input: { members: [] }) { id }');
+    expect(await digestsAfter(create('a', 'new'))).toEqual(before);
+    expect(await digestsAfter(create('aa', 'old'))).not.toEqual(before);
+  }),
+);
+
 test.each([
   [pages[1], 1],
+  [pages[3], 1],
+  ['tasks(first: 1, offset: 1) { nodes { id } pageInfo { hasNextPage } }', 1],
   [pages[4], 1],
   ['tasks(first: 2) { nodes { id } }', 0],
   ['tasksByBoard(boardId: "new", first: 2) { totalCount nodes { id } }', 0],

@@ -19,7 +19,7 @@ import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { finishInSlices, mapInSlices } from '../../base/runtime/time-slices.ts';
 import { maxBatchSize } from '../../data/service/request/validation.ts';
-import type { ReadableRecords } from '../../data/service/store.ts';
+import type { Entry, ReadableRecords } from '../../data/service/store.ts';
 import { HeldMemory, type ScanBudget } from './budget.ts';
 import type { Contender } from './contenders.ts';
 import { meterOf, type Batch, type QueryReads } from './reads.ts';
@@ -64,6 +64,7 @@ export interface ExecutionDeps {
   readonly indexesOf: (model: Model) => Promise<readonly ModelIndex[]>;
   /** Set for a USER. */
   readonly readableOf?: ((model: Model) => Promise<ReadableRecords | undefined>) | undefined;
+  readonly digestOf: ((entry: Entry) => number) | undefined;
   readonly maxPageSize: number;
   readonly reports: PlanReports;
   /** The outcomes of the field's earlier attempts. */
@@ -108,6 +109,8 @@ interface ReadScope {
 
 /** Runs the tasks of one field, and the queries that their relations need. */
 export class Execution {
+  /** The digest of the related records that have satisfied a condition. */
+  relatedDigest = 0;
   readonly #deps: ExecutionDeps;
   /** For each relation, whether the records behind an ID include a match. */
   readonly #verdicts = new Map<RelatedFilter, Map<string, boolean>>();
@@ -406,7 +409,11 @@ export class Execution {
     const found = new Set<string>();
     const tasks = plans.map((planned, at): Task => {
       const parent = isByKey ? undefined : ids[at];
-      const task = forEachMatch(planned, (row) => void found.add(parent ?? row.id));
+      const task = forEachMatch(planned, (row, entry): undefined => {
+        if (found.has(parent ?? row.id)) return;
+        found.add(parent ?? row.id);
+        this.relatedDigest += this.#deps.digestOf?.(entry) ?? 0;
+      });
       if (parent === undefined) return { ...task, firstSize: maxBatchSize };
       const firstSize = planned.plan.scans.every(({ isExact }) => isExact) ? 1 : minFirstSize;
       return { ...task, firstSize, next: () => (found.has(parent) ? [] : task.next()) };
@@ -424,6 +431,7 @@ export class Execution {
     leading: readonly RelatedFilter[],
   ): Promise<Planned['query'] | Stop> {
     const replacements = new Map<Filter, Filter>();
+    let digest = 0;
     for (const related of leading) {
       const { target, own, theirs } = joinOf(this.#deps.models, model, related);
       const maxIds = own === idColumn ? leadingLimits.records : leadingLimits.ranges;
@@ -442,8 +450,10 @@ export class Execution {
       const [planned] = plans;
       if (!planned) return query;
       const ids = new Set<string>();
-      const task = forEachMatch(planned, (row): undefined => {
+      const task = forEachMatch(planned, (row, entry): undefined => {
+        const { size } = ids;
         for (const id of idsIn(row, theirs)) ids.add(id);
+        if (ids.size > size) digest += this.#deps.digestOf?.(entry) ?? 0;
       });
       const isTooWide = (): boolean => ids.size > maxIds || countOf(task.scans) >= maxRecords;
       const firstSize = Math.ceil(Math.min(maxFirstSize, maxRecords));
@@ -454,6 +464,7 @@ export class Execution {
       if (task.next().length > 0 || ids.size > maxIds) return query;
       replacements.set(related, withIds(own, [...ids]));
     }
+    this.relatedDigest += digest;
     return { ...query, filter: replaceRelations(query.filter, replacements) };
   }
 }

@@ -25,6 +25,8 @@ export interface PageRequest {
   readonly start: Position | undefined;
   readonly end: Position | undefined;
   readonly cursors: QueryCursors;
+  /** Set if the records that an offset skips need a digest. */
+  readonly digestOf: ((entry: Entry) => number) | undefined;
   readonly isLate: () => boolean;
   /** Identifies the current build of an index, to which the store's cursors are bound. */
   readonly indexIdOf: (name: string) => string | undefined;
@@ -82,6 +84,10 @@ export class PageTask implements Task {
     }
   }
 
+  get skippedDigest(): number {
+    return this.#collector.skippedDigest;
+  }
+
   get hasGivenUp(): boolean {
     return this.#hasMore() === undefined && countOf([...this.#progress.keys()]) >= this.#maxSorted;
   }
@@ -103,7 +109,8 @@ export class PageTask implements Task {
     if (start && order.compare(key, start.mark) <= 0) return;
     if (end && !order.isBeforeEnd(key, end.mark)) return;
     const bytes = this.#request.isForUser ? shownBytesOf(entry) : valueBytes(entry.cell);
-    this.#collector.add({ id: row.id, key, bytes, content: entry, contentBytes });
+    const digest = this.#request.digestOf?.(entry);
+    this.#collector.add({ id: row.id, key, bytes, content: entry, contentBytes, digest });
   }
 
   endBatch(scan: OpenScan, last: Examined | undefined): Stop | undefined {

@@ -8,6 +8,7 @@ import type { Scalar, SummaryRequest } from '../../data/queries/query.ts';
 import { planWithRules } from '../../data/queries/rule-plan.ts';
 import type { Summarizer } from '../../data/queries/summarizer.ts';
 import type { Counted, CountQuery, IndexRange } from '../../data/service/count/count-api.ts';
+import { isInConflict } from '../../data/service/entry.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { decodeValue } from '../../replication/indexing/encoding.ts';
 import { mapInSlices } from '../../base/runtime/time-slices.ts';
@@ -74,6 +75,9 @@ function addMatches(
   field: Field | undefined,
 ): boolean {
   summarizer.addCount(count);
+  // The query's own values decide the lookups of all records, except those in conflict.
+  for (const entry of entries)
+    if (isInConflict(entry)) summarizer.digest += run.deps.digestOf?.(entry) ?? 0;
   if (!field)
     return entries.every(({ key }) => summarizer.add({ id: key, values: {} }) !== undefined);
   return (

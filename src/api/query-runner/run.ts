@@ -3,6 +3,7 @@ import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import type { Index } from '../../data/metadata/indexes/index-record.ts';
+import type { Entry } from '../../data/service/store.ts';
 import type { Principal } from '../../security/tenancy/principal.ts';
 import type { ScanBudget } from './budget.ts';
 import type { Execution } from './execution.ts';
@@ -16,6 +17,8 @@ export interface QueryRunnerDeps extends ReadDeps {
   readonly pageBytes: number;
   readonly random: Random;
   readonly metrics?: Pick<Metrics, 'searches'>;
+  /** Set if results have a digest. */
+  readonly digestOf?: ((entry: Entry) => number) | undefined;
   /** Returns the memory for one field, which is charged to the caller. */
   readonly openWorkspace: () => Workspace;
   /** Charges the caller's quotas for records that were examined. */

@@ -19,6 +19,7 @@ import { Execution } from './execution.ts';
 import { PageTask, type PageRequest } from './page.ts';
 import { isEmptyShortPage, readableOf } from './readable.ts';
 import { QueryReads, type QueryFlags } from './reads.ts';
+import type { Digested } from './record-digest.ts';
 import { toRow } from './rows.ts';
 import { allowsShortPage, isStop, outOfRecords, type Stop } from './stops.ts';
 import type { QueryRunnerDeps, Run } from './run.ts';
@@ -39,7 +40,7 @@ export interface QueryRunner {
     queries: readonly Query[],
     page: PageArguments & { offset?: number | undefined } & QueryFlags,
     call: Call,
-  ): Promise<readonly RangeResult[]>;
+  ): Promise<readonly (RangeResult & Digested)[]>;
   summaries(
     queries: readonly Query[],
     request: SummaryRequest & QueryFlags,
@@ -145,6 +146,7 @@ async function attempt<Result>(
       readableOf: caller.role === 'USER' ? (of) => readableOf(store, call, of) : undefined,
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
+      digestOf: deps.digestOf,
       reports,
       retries,
       contender,
@@ -219,7 +221,10 @@ async function readPages(
   if (!pages.every((page) => page !== undefined)) return stop ?? outOfRecords;
   const shared = await reads.finish(model);
   if (isStop(shared)) return shared;
-  const results = pages.map((page) => Object.assign(page, shared));
+  const results = pages.map((page, at) => {
+    const digest = (tasks[at]?.skippedDigest ?? 0) + execution.relatedDigest;
+    return Object.assign(page, shared, digest > 0 ? { digest } : undefined);
+  });
   if (!needsOwnerIndex(stop, results)) return results;
   keep(results);
   return stop;
@@ -283,6 +288,7 @@ async function toPageRequest(
     isForUser: deps.caller.role === 'USER',
     start: reverse ? upper : lower,
     end: reverse ? lower : upper,
+    digestOf: offset > 0 ? deps.digestOf : undefined,
     isLate: () => reads.isLate,
     indexIdOf: (name) => stored.find((index) => index.name === name)?.id,
     memory,

@@ -5,11 +5,12 @@ import { detached } from '../../base/runtime/detached.ts';
 import { mapInSlices } from '../../base/runtime/time-slices.ts';
 import type { StoreResult } from '../../data/service/store.ts';
 import { forEachMatch, type Planned, type Task } from './task.ts';
+import type { Digested } from './record-digest.ts';
 import { countOnReplicas } from './replica-counts.ts';
 import { isStop, outOfMemory, outOfRecords, type Stop } from './stops.ts';
 import type { Run } from './run.ts';
 
-export type SummaryResult = GroupedSummary & StoreResult;
+export type SummaryResult = GroupedSummary & StoreResult & Digested;
 
 /** A count that needs no values may pass more records: most if it need not even remember their IDs. */
 const keyWeights = { forgotten: 1 / 32, remembered: 1 / 4 };
@@ -42,11 +43,12 @@ export async function readSummaries(
   return mapInSlices(deps.clock, parts, ({ summarizer }) => ({
     ...summarizer.result(),
     ...shared,
+    ...(deps.digestOf && { digest: summarizer.digest + execution.relatedDigest }),
   }));
 }
 
 function summaryTask(
-  { budget, memory }: Run,
+  { deps, budget, memory }: Run,
   planned: Planned,
   request: SummaryRequest,
   summarizer: Summarizer,
@@ -59,8 +61,10 @@ function summaryTask(
     seen?.add(detached(id));
     return true;
   };
-  const all = forEachMatch(planned, (row) => {
+  const { upTo = Infinity } = request;
+  const all = forEachMatch(planned, (row, entry) => {
     if (seen?.has(row.id)) return undefined;
+    if (deps.digestOf && summarizer.count < upTo) summarizer.digest += deps.digestOf(entry);
     const groups = remember(row.id) ? summarizer.add(row) : undefined;
     if (groups === undefined) return outOfMemory;
     if (groups < 2) return undefined;
@@ -69,7 +73,6 @@ function summaryTask(
     const advice = 'A record counts once for each of its groups, so narrow "where".';
     return { ...outOfRecords, advice };
   });
-  const { upTo = Infinity } = request;
   const task = {
     ...all,
     next: () => (summarizer.count < upTo ? all.next() : []),

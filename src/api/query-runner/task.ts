@@ -59,14 +59,14 @@ export interface Task extends Planned {
 /** Returns a task that reads all its scans to their end. A record that two of them list is passed twice. */
 export function forEachMatch(
   planned: Planned,
-  use: (row: Row) => Stop | undefined,
+  use: (row: Row, entry: Entry) => Stop | undefined,
 ): Task & { scans: readonly OpenScan[] } {
   const scans = planned.plan.scans.map((scan) => new OpenScan(scan));
   return {
     ...planned,
     scans,
     next: () => scans.filter(({ isDone }) => !isDone),
-    add: ({ row }) => use(row),
+    add: ({ row, entry }) => use(row, entry),
   };
 }
 

@@ -10,6 +10,7 @@ export interface Sortable<Content> {
   content: Content | undefined;
   /** The memory of `content`. */
   readonly contentBytes: number;
+  readonly digest?: number | undefined;
 }
 
 /** The approximate memory of a value in a set, a map or a list. */
@@ -49,6 +50,7 @@ export class PageCollector<Item extends Sortable<unknown>> {
   readonly #skipped: Item[] = [];
   /** The key of the skipped item before those. */
   #forgottenUpTo: SortKey | undefined;
+  #forgottenDigest = 0;
   #toSkip: number;
   #toTake: number;
   #pageBytes = 0;
@@ -87,6 +89,11 @@ export class PageCollector<Item extends Sortable<unknown>> {
   /** The key after which the page starts, if it has an offset. */
   get lastSkipped(): SortKey | undefined {
     return this.#skipped.at(-1)?.key;
+  }
+
+  /** The sum of the digests of the items that the offset has passed. */
+  get skippedDigest(): number {
+    return this.#skipped.reduce((sum, { digest = 0 }) => sum + digest, this.#forgottenDigest);
   }
 
   has(id: string): boolean {
@@ -152,6 +159,7 @@ export class PageCollector<Item extends Sortable<unknown>> {
       this.#toSkip -= 1;
       const oldest = this.#skipped.push(item) > maxSkipped ? this.#skipped.shift() : undefined;
       if (oldest) this.#heldBytes += memberBytes(oldest.id) - memoryOf(oldest);
+      this.#forgottenDigest += oldest?.digest ?? 0;
       this.#forgottenUpTo = oldest?.key ?? this.#forgottenUpTo;
       return;
     }

@@ -39,6 +39,8 @@ interface OpenGroup {
 
 /** Computes a summary from a stream of records. The result does not depend on their order. */
 export class Summarizer {
+  /** The caller's sum of the counted records' digests. */
+  digest = 0;
   readonly #shape: RecordShape;
   readonly #request: SummaryRequest;
   readonly #limits: SummarizerLimits;

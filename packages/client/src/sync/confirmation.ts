@@ -7,6 +7,21 @@ import type { ListState } from './list-state.ts';
 import { maxLagMs } from './record-state.ts';
 import type { SyncData } from './sync-data.ts';
 
+const maxDigests = 10_000;
+
+/**
+ * Returns when the newest of a result's digests first arrived. A digest identifies the records that were counted, skipped
+ * or related, which can differ between two equal results.
+ */
+export function noteDigests<Value>(data: SyncData<Value>, digests: readonly number[]): number {
+  if (data.digests.size > maxDigests) data.digests.clear();
+  return digests.reduce((latest, digest) => {
+    const at = data.digests.get(digest) ?? data.tick();
+    data.digests.set(digest, at);
+    return Math.max(latest, at);
+  }, 0);
+}
+
 /** Call it before subscribing. The new feed finds every record behind the current result. */
 export function confirmResult<Value>(data: SyncData<Value>, list: ListState<Value>): void {
   if (list.spec.dependsOn) list.lastResult = { value: resultOf(data, list), sinceMs: -Infinity };
@@ -25,5 +40,6 @@ export function confirmAtMs<Value>(data: SyncData<Value>, list: ListState<Value>
 /** Includes the last event, because a missed record can offset its effect. */
 function resultOf<Value>(data: SyncData<Value>, list: ListState<Value>): unknown {
   const rows = data.confirmedRows(list).slice(0, list.isWindow ? list.size : undefined);
-  return [list.outdatedAt, list.spec.isSummary ? list.extras : rows.map(({ id }) => id)];
+  const shown = list.spec.isSummary ? list.extras : rows.map(({ id }) => id);
+  return [list.outdatedAt, list.digestedAt, shown];
 }

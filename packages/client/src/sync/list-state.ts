@@ -47,6 +47,8 @@ export class ListState<Value> {
   unsettledAtMs = -Infinity;
   /** Whether the list's feed can miss access that a read has seen. */
   mayMissAccess = false;
+  /** By this time, reads had seen all the unnamed records behind its results. See `noteDigests`. */
+  digestedAt = 0;
   /** The result that `confirmAtMs` has last seen, and the Unix time since which the list has had it. */
   lastResult: { readonly value?: unknown; readonly sinceMs: number } = { sinceMs: -Infinity };
   /** Whether no quorum was allowed or available for the last read. */

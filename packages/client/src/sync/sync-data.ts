@@ -21,6 +21,8 @@ interface Rows {
 /** One user's records and lists. It orders the evidence about them, and tracks what has changed. It does no I/O. */
 export class SyncData<Value> {
   readonly lists = new Map<string, ListState<Value>>();
+  /** When each digest first arrived. See `noteDigests`. */
+  readonly digests = new Map<number, number>();
   readonly #type: ValueType<Value>;
   readonly #onChange: () => void;
   readonly #records = new Map<string, Map<string, RecordState<Value>>>();

@@ -5,6 +5,7 @@ import { stringifyResult } from '../../../base/json/raw.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import { typeNameOf } from '../../../data/models/names.ts';
 import type { Reservation } from '../../../security/quotas/gateway-budget.ts';
+import type { Digests } from '../derived/digests.ts';
 import type { TypedOperation } from '../derived/step.ts';
 import { digestOf } from '../models/endpoints/catalog-query.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -126,6 +127,9 @@ function batchesOf(parts: readonly Located[]): Located[][] {
   return batches;
 }
 
+const digestsIn = ({ extensions }: ExecutionResult) =>
+  (extensions?.['quorate'] as { digests?: Digests } | undefined)?.digests;
+
 const done = { done: true, value: undefined } as const;
 
 /** A feed is asked for its next event only after the last was sent, so a slow client fills the feed's own queue. */
@@ -223,6 +227,7 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
     live: ReadonlySet<number>,
   ): Promise<void> {
     const data: Record<string, unknown> = {};
+    let digests: Digests | undefined;
     const held = new Set(this.#follow.held);
     const reservation = this.#reserve();
     const read = async ({ parts, request }: Group['reads'][number]): Promise<void> => {
@@ -239,6 +244,8 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
         if (!live.has(at) || reservation.bytes + length > maxStartChars) continue;
         reservation.grow(length);
         data[`p${at}`] = value;
+        const own = digestsIn(result)?.[`p${position}`];
+        if (own) (digests ??= {})[`p${at}`] = own;
       }
     };
     for (const one of reads)
@@ -247,7 +254,8 @@ class PartStream implements AsyncIterableIterator<ExecutionResult> {
     const { length } = Object.keys(data);
     this.#context.metrics.parts.inc({ outcome: 'followed' }, length);
     this.#context.metrics.parts.inc({ outcome: 'followed_unread' }, live.size - length);
-    await this.#send({ data }, { parts: [...live], isStart: true, schemaVersion, schemaDigest });
+    const reply = { parts: [...live], isStart: true, schemaVersion, schemaDigest, digests };
+    await this.#send({ data }, reply);
     reservation.release();
     // The feeds do not report a push that came between the plan and their start.
     if ((this.#schemaVersion ?? 0) > schemaVersion)

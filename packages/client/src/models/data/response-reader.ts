@@ -1,5 +1,7 @@
 import type { GraphQLFormattedError } from 'graphql';
 import { isDenial, isZeroRevision } from '../../access.ts';
+import { extensionOf } from '../../links/extension.ts';
+import { noteDigests } from '../../sync/confirmation.ts';
 import { named, project, valueOf, type Selected } from '../documents/selections.ts';
 import {
   besideRecord,
@@ -76,6 +78,8 @@ export class ResponseReader {
   readonly records = new Set<RecordState<Values>>();
   readonly #deps: ReaderDeps;
   readonly #response: Response;
+  /** See `ListState.digestedAt`. By the response key of a root field. */
+  readonly #digestedAt = new Map<string, number>();
 
   constructor(deps: ReaderDeps, response: Response) {
     this.#deps = deps;
@@ -85,6 +89,8 @@ export class ResponseReader {
   /** `fields` are the root fields of the extended document. */
   read(operation: string, fields: readonly Selected[]): void {
     const top = { value: this.#response.data, fields, path: [], level: this.#deps.level };
+    for (const [key, digests] of Object.entries(digestsOf(this.#response)))
+      this.#digestedAt.set(key, noteDigests(this.#deps.data, digests));
     for (const field of fields) {
       const root = this.#deps.catalog.root(operation, field.name);
       if (!root) continue;
@@ -163,17 +169,24 @@ export class ResponseReader {
     data.recordChanged(record);
   }
 
+  #listOf(spec: ListSpec, { path }: Node): ModelList {
+    const rootKey = String(path[0]);
+    const list = this.#deps.listOf(spec, rootKey);
+    list.digestedAt = Math.max(list.digestedAt, this.#digestedAt.get(rootKey) ?? 0);
+    return list;
+  }
+
   #readLookup(spec: ListSpec, node: Node): void {
-    const { listOf, onPage, startedAt } = this.#deps;
+    const { onPage, startedAt } = this.#deps;
     if (!node.value && (node.value !== null || this.#errorAt(node.path))) return;
-    const list = listOf(spec, String(node.path[0]));
+    const list = this.#listOf(spec, node);
     const position = list.positionOf(this.#readRecord(spec.selection.model, node, this.#listKind));
     const rows = position ? [{ id: position.key, position }] : [];
     onPage(list, { ...onlyPage, rows, kind: this.#listKind, startedAt }, spec);
   }
 
   #readConnection(spec: ListSpec, node: Node): void {
-    const { listOf, onPage, summaries, startedAt, onOverlap, unchanged } = this.#deps;
+    const { onPage, summaries, startedAt, onOverlap, unchanged } = this.#deps;
     if (!node.value) return;
     const summary = node.fields.filter(({ name }) => summaryFields.includes(name));
     const others = node.fields.filter((field) => !summary.includes(field));
@@ -183,7 +196,7 @@ export class ResponseReader {
     if (hasRows) this.#readList(spec, { ...node, fields: others });
     if (summary.length === 0) return;
     const summarySpec = summarySpecOf(spec);
-    const list = listOf(summarySpec, String(node.path[0]));
+    const list = this.#listOf(summarySpec, node);
     const extras = node.fields.filter(({ name }) => !connectionFields.includes(name));
     const read = summaryResponseOf(spec.selection.model, this.#response, {
       ...node,
@@ -204,8 +217,8 @@ export class ResponseReader {
   }
 
   #readList(spec: ListSpec, node: Node): void {
-    const { listOf, onPage, startedAt } = this.#deps;
-    const list = listOf(spec, String(node.path[0]));
+    const { onPage, startedAt } = this.#deps;
+    const list = this.#listOf(spec, node);
     const rows = this.#readRows(list, spec.selection.model, node);
     const info = Object.assign(
       {},
@@ -271,6 +284,11 @@ export class ResponseReader {
       (error) => path.every((step, at) => error.path?.[at] === step) && test(error),
     );
   }
+}
+
+/** By the response key of a root field. See `noteDigests`. */
+export function digestsOf(response: Response): Readonly<Record<string, readonly number[]>> {
+  return membersOf(extensionOf(response)?.['digests']) as Record<string, number[]>;
 }
 
 function childOf({ value, path, level }: Node, { key, fields, args }: Selected): Node {

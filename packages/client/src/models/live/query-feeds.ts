@@ -5,11 +5,11 @@ import type { DocumentNode } from 'graphql';
 import { isZeroRevision } from '../../access.ts';
 import { hasCode } from '../../errors.ts';
 import { extensionOf } from '../../links/extension.ts';
-import { confirmResult } from '../../sync/confirmation.ts';
+import { confirmResult, noteDigests } from '../../sync/confirmation.ts';
 import { ListState } from '../../sync/list-state.ts';
 import { type FeedEvent, type Follower, type Target, stalledEvent } from '../../sync/source.ts';
 import { byReliability } from '../cache/watches.ts';
-import type { Response } from '../data/response-reader.ts';
+import { digestsOf, type Response } from '../data/response-reader.ts';
 import { upToOf } from '../data/summary-fields.ts';
 import type { Selected } from '../documents/selections.ts';
 import { errorsOf, isDocumentRefused } from '../exchange.ts';
@@ -250,8 +250,21 @@ export class QueryFeeds {
       this.#fail(parts, new Error('The gateway has not loaded the latest schema yet.'));
     } else if (isStart) {
       for (const { observer } of listenersOf(parts)) observer.next({ type: 'bookmark' });
-      acceptStart(all, start, membersOf(response.data));
+      this.#acceptStart(all, start, response);
     } else if (parts[0]) this.#onEvent(parts[0], listenersOf(parts), response);
+  }
+
+  #acceptStart(parts: readonly ListenedPart[], start: FeedStart, response: Response): void {
+    const [data, digests] = [membersOf(response.data), digestsOf(response)];
+    for (const [at, { follower }] of parts.entries()) {
+      const digestedAt = noteDigests(this.#models.data, digests[`p${at}`] ?? []);
+      if (follower instanceof ListState)
+        follower.digestedAt = Math.max(follower.digestedAt, digestedAt);
+    }
+    const results = parts.flatMap((part, at) =>
+      `p${at}` in data && !part.listener.observer.closed ? { part, result: data[`p${at}`] } : [],
+    );
+    start.accept(results);
   }
 
   #fail(parts: readonly ListenedPart[], error: unknown): void {
@@ -300,13 +313,6 @@ const usedOf = (parts: readonly ListenedPart[]) =>
 
 const listenersOf = (parts: readonly ListenedPart[]) =>
   new Set(usedOf(parts).map(({ listener }) => listener));
-
-function acceptStart(parts: readonly ListenedPart[], start: FeedStart, data: Values): void {
-  const results = parts.flatMap((part, at) =>
-    `p${at}` in data && !part.listener.observer.closed ? { part, result: data[`p${at}`] } : [],
-  );
-  start.accept(results);
-}
 
 function noteBriefAccess(parts: readonly ListenedPart[], { mayMissAccess = [] }: Reply): void {
   for (const at of mayMissAccess) parts[at]?.listener.observer.next({ type: 'mayMissAccess' });

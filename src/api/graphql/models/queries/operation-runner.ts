@@ -1,6 +1,7 @@
 import { OperationTypeNode, type GraphQLResolveInfo } from 'graphql';
 import type { Model } from '../../../../data/models/model.ts';
 import type { RequestContext } from '../../request-context.ts';
+import { recordDigest } from '../../../query-runner/record-digest.ts';
 import { createQueryRunner, type QueryRunner } from '../../../query-runner/runner.ts';
 
 /** Creates a runner with its own budget. Use one for each operation, or for each event of a subscription. */
@@ -10,7 +11,7 @@ export function queryRunnerFor(
     'store' | 'principal' | 'clock' | 'random' | 'admission' | 'metrics'
   >,
   models: ReadonlyMap<string, Model>,
-  minScannedRecords = 0,
+  { minScannedRecords = 0, hasDigests = false } = {},
 ): QueryRunner {
   const { store, principal: caller, clock, random, admission, metrics } = context;
   const { timeouts, queryLimits } = admission;
@@ -23,6 +24,7 @@ export function queryRunnerFor(
     timeouts,
     models,
     maxScannedRecords: Math.max(minScannedRecords, queryLimits.scannedRecords),
+    digestOf: hasDigests ? recordDigest : undefined,
     pageBytes: queryLimits.pageBytes,
     openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
     charge(cost) {
@@ -42,7 +44,9 @@ export function runnerOf(
 ): QueryRunner {
   const isEvent = operation.operation === OperationTypeNode.SUBSCRIPTION;
   const key = isEvent ? variableValues : context.outgoing;
-  const runner = runners.get(key) ?? queryRunnerFor(context, models);
+  const { principal, preferences } = context;
+  const hasDigests = !isEvent && principal.role === 'USER' && preferences.quorate?.records === true;
+  const runner = runners.get(key) ?? queryRunnerFor(context, models, { hasDigests });
   runners.set(key, runner);
   return runner;
 }
@@ -57,7 +61,8 @@ export function plainRunnerOf(
   models: ReadonlyMap<string, Model>,
 ): QueryRunner {
   const runner =
-    plainRunners.get(context.outgoing) ?? queryRunnerFor(context, models, minPlainRecords);
+    plainRunners.get(context.outgoing) ??
+    queryRunnerFor(context, models, { minScannedRecords: minPlainRecords });
   plainRunners.set(context.outgoing, runner);
   return runner;
 }

@@ -9,6 +9,7 @@ import { levels } from '../../../../data/metadata/levels.ts';
 import { checkInteger } from '../../../../data/service/request/validation.ts';
 import type { Call, ClientReceipt, Page } from '../../../../data/service/store.ts';
 import { memoize } from '../../../../base/runtime/memoize.ts';
+import { reportDigests } from '../../derived/digests.ts';
 import { reportField, reportIds } from '../../derived/pending.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { RequestContext } from '../../request-context.ts';
@@ -127,6 +128,7 @@ export async function readMatches(
   const readPages = async (): Promise<Many<Page>> => {
     if (!request.isRefined) return readPlain();
     const values = await runner.pages(queries, { ...request.page, prefersUnlisted }, call);
+    reportDigests(context.reply, info, values);
     return { values, sessions: values.map(({ session }) => session) };
   };
   const pending = request.requests[0] && own[0] && pendingIn(context, info, own[0].model);
@@ -136,6 +138,7 @@ export async function readMatches(
       runner.summaries(queries, { ...one, pending, prefersUnlisted }, call),
     ),
   ]);
+  for (const pass of passes) reportDigests(context.reply, info, pass);
   const sessions = new Set(pages?.sessions);
   const values = queries.map((_, parent): Matches => {
     const page = pages?.values[parent];
