@@ -206,3 +206,15 @@ describe('under a value rule', () => {
       expect(take()).toEqual(['gap']);
     }));
 });
+
+test('hidden tasks that slowly move through many boards cause only the periodic gap', () =>
+  withAccess(async ({ world, here }) => {
+    const take = await follow(here, ada, { prefix: 'tasks/' });
+    for (let round = 0; round < 22; round++) {
+      const move = (_, at) =>
+        here.put(admin, `tasks/${at}`, { board: `${round}-${at}` }, { overwrite: true });
+      await Promise.all(Array.from({ length: 100 }, move));
+      await world.sleep(20_000);
+    }
+    expect(take.reasons).toEqual([expect.stringContaining('too briefly')]);
+  }));

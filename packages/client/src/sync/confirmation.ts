@@ -7,14 +7,15 @@ import type { ListState } from './list-state.ts';
 import { maxLagMs } from './record-state.ts';
 import type { SyncData } from './sync-data.ts';
 
-const maxDigests = 10_000;
+/** Forgetting a digest costs another read, so those of all current results must fit. */
+const [spareDigests, digestsPerList] = [10_000, 8];
 
 /**
  * Returns when the newest of a result's digests first arrived. A digest identifies the records that were counted, skipped
  * or related, which can differ between two equal results.
  */
 export function noteDigests<Value>(data: SyncData<Value>, digests: readonly number[]): number {
-  if (data.digests.size > maxDigests) data.digests.clear();
+  if (data.digests.size > spareDigests + digestsPerList * data.lists.size) data.digests.clear();
   return digests.reduce((latest, digest) => {
     const at = data.digests.get(digest) ?? data.tick();
     data.digests.set(digest, at);

@@ -275,7 +275,7 @@ export class ViewSubscription {
   }
 
   async #sendGap(reason: string): Promise<void> {
-    if (this.#view?.timetable?.isDue) return this.#refresh(reason);
+    if (this.#view?.isDueForRefresh) return this.#refresh(reason);
     if (this.#currentFilter && this.#view?.hasUntrackedTimes) this.#tracker.invalidate('time');
     if (this.#tracker.needsSeed) await this.#tracker.seed(this.#view);
     this.#pushGap(reason);

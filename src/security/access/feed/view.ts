@@ -172,6 +172,11 @@ export class View {
     return this.#looksUp && !this.isUniform;
   }
 
+  /** True if the next gap should replace the view. That drops the lookups of former rows before they force a gap. */
+  get isDueForRefresh(): boolean {
+    return this.timetable?.isDue === true || this.#hasTooManyLookups(1);
+  }
+
   /** True if a lookup or the time may reveal rows that the view has yet to see. */
   get needsScan(): boolean {
     return !this.isUniform && !this.#isScanned && (this.#looksUp || this.#readsTime);
@@ -274,7 +279,12 @@ export class View {
   async keepLookups(old: View): Promise<void> {
     if (!this.mayMissAccess || this.#isPartial || !this.continues(old)) return;
     const kept = [...old.request.lookups.values()];
-    await this.#settle(() => kept.map(({ keyspace, key }) => this.request.lookup(keyspace, key)));
+    try {
+      await this.#settle(() => kept.map(({ keyspace, key }) => this.request.lookup(keyspace, key)));
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      old.#isInterrupted = true;
+    }
   }
 
   /** Marks the view as outdated if the rules, the time or the given reads of its lookups have changed it. */
