@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { ballotTimeUs } from '../../src/replication/causality/ballot.ts';
 import { join } from '../../src/replication/causality/cell.ts';
 import { MergeHistory } from '../../src/data/feed/dedup/merge-history.ts';
 import { FeedMemory } from '../../src/data/feed/feed-memory.ts';
@@ -12,13 +13,13 @@ const writes = (actor, count) =>
     context: new Map([[actor, n + 1]]),
   }));
 
-function start(maxBytes = Infinity) {
+function start(maxBytes = Infinity, sinceUs = 0) {
   const memory = new FeedMemory(maxBytes);
   const history = new MergeHistory({
     join,
     isLww: false,
     holders: () => replicas,
-    sinceUs: 0,
+    sinceUs,
     memory,
   });
   return { memory, add: (replica, cell, latest?) => history.add(replica, 'k', cell, latest) };
@@ -49,3 +50,39 @@ test('after an eviction, only a report that is behind needs a gap', async () => 
   expect(add('r2', first, latest)).toBeUndefined();
   expect(add('r3', latest, latest)).toEqual([latest]);
 });
+
+const oldUs = ballotTimeUs(1);
+const [startUs, newUs] = [oldUs + 1e6, oldUs + 2e6];
+
+function stateOf(actor, counter, seen, more = {}) {
+  const past = new Map(Object.entries(seen));
+  const version = {
+    dot: { actor, counter },
+    writeId: actor + counter,
+    writtenAtUs: newUs,
+    value: '1',
+    past,
+  };
+  return { siblings: [{ ...version, ...more }], context: new Map([...past, [actor, counter]]) };
+}
+
+test.each([
+  ['a write', { a: oldUs }, stateOf('a', newUs, { a: oldUs })],
+  [
+    'a batch',
+    { a: oldUs },
+    stateOf('a', newUs + 1, { a: newUs }, { overtook: ['w'], overtookAt: [newUs, oldUs] }),
+  ],
+  ['a round', { pi: 1 }, stateOf('pi', 2, {}, { lineage: [1, 0] })],
+])(
+  'if %s replaces an unreported write, only a state that lacks that one needs a gap, once',
+  (_name, old, successor) => {
+    const gapsFor = (seen) => {
+      const { add } = start(Infinity, startUs);
+      add('r1', successor);
+      return [0, 1].map((n) => add('r3', stateOf('b', newUs + n, seen)) === undefined);
+    };
+    expect(gapsFor({})).toEqual([true, false]);
+    expect(gapsFor(old)).toEqual([false, false]);
+  },
+);

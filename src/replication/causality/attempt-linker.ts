@@ -74,8 +74,8 @@ export function mayHaveDuplicates({ siblings }: Cell): boolean {
 function attemptsIn(version: Sibling): readonly (readonly [writeId: string, dot: Dot])[] {
   const { writeId, overtook = [], overtookAt = [] } = version;
   const dot = version.earlier?.[0] ?? version.dot;
-  const overtaken = overtookAt.map(
-    (counter, at) => [overtook[at] ?? '', { ...dot, counter }] as const,
-  );
+  const overtaken = overtookAt
+    .slice(0, overtook.length)
+    .map((counter, at) => [overtook[at] ?? '', { ...dot, counter }] as const);
   return [...overtaken, [writeId, dot] as const].filter(([id]) => isRetryableId(id));
 }

@@ -75,7 +75,7 @@ export interface Sibling {
   readonly replaces?: readonly string[];
   /** Writes that were applied and then replaced within the same round or swap, so no stored cell ever held them. */
   readonly overtook?: readonly string[];
-  /** The dot counters of `overtook` in a swap, for `AttemptLinker`. An older gateway drops them. */
+  /** The dot counters of `overtook` in a swap, and then the actor's counter before it. An older gateway drops them. */
   readonly overtookAt?: readonly number[];
   /** Consensus versions only: the writes of the predecessor, if its ballot is much older than those writes. */
   readonly follows?: readonly string[];

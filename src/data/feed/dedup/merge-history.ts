@@ -1,13 +1,14 @@
-import type { Cell } from '../../../replication/causality/cell.ts';
-import { PI, type Dot } from '../../../replication/causality/dot.ts';
+import { pastOf, type Cell } from '../../../replication/causality/cell.ts';
 import {
   covers,
+  emptyVector,
   includes,
   intersect,
   merge,
   type VersionVector,
 } from '../../../replication/causality/version-vector.ts';
 import type { FeedMemory, Holding } from '../feed-memory.ts';
+import { addsOnly, missedWrites } from './missed-writes.ts';
 import { newestTimeUs } from './newest.ts';
 
 export interface MergeHistoryOptions {
@@ -27,6 +28,8 @@ interface KeyHistory {
   readonly reports: ReadonlyMap<string, Cell>;
   /** The bounds of the contexts of the states for which the key had no room. */
   readonly dropped?: { readonly low: VersionVector; readonly high: VersionVector } | undefined;
+  /** The writes that a gap has covered. */
+  readonly reread?: VersionVector;
 }
 
 const noHistory: KeyHistory = { states: [], reports: new Map() };
@@ -46,6 +49,7 @@ export class MergeHistory {
   /** The replicas that were behind a key that was dropped as a whole. */
   readonly #behind = new Set<string>();
   #sinceUs: number;
+  #newestUs = 0;
 
   constructor(options: MergeHistoryOptions) {
     this.#options = options;
@@ -55,7 +59,7 @@ export class MergeHistory {
 
   /**
    * Returns the states that a report adds: itself, unless it is known, and its joins with concurrent states. Returns
-   * undefined if some cannot be computed. `latest` is the key's last emitted state.
+   * undefined if some cannot be computed, which needs a gap but no `clear`. `latest` is the key's last emitted state.
    */
   add(
     replica: string,
@@ -65,20 +69,27 @@ export class MergeHistory {
   ): readonly Cell[] | undefined {
     const { join, isLww } = this.#options;
     if (this.#keys.size >= maxKeys) this.#dropAll();
+    this.#newestUs = Math.max(this.#newestUs, newestTimeUs(cell));
     const history = this.#keys.get(key) ?? noHistory;
+    let reread: VersionVector | undefined;
     const states = [...history.states];
     const record = (next: Cell): boolean =>
       !states.some((one) => this.#includes(one, next) && this.#includes(next, one)) &&
       states.push(next) > 0;
     if (record(cell) && !isLww) {
-      const isLate = this.#behind.has(replica) && latest && !this.#includes(cell, latest);
-      if (isLate || mayCrossDropped(history, cell) || this.#showsOldWrite(history, cell))
+      if (this.#mayNeedDropped(replica, cell, latest) || mayCrossDropped(history, cell)) {
+        this.clear(Math.max(this.#sinceUs, this.#newestUs + 1));
         return undefined;
+      }
+      // Starting over would make the writes in flight old too, so a busy key would cause one gap after another.
+      if (this.#showsOldWrite(history, cell))
+        reread = states.map(pastOf).reduce(merge, history.reread ?? emptyVector);
       for (const other of history.states)
         if (!this.#includes(cell, other) && !this.#includes(other, cell)) record(join(other, cell));
     }
-    this.#keep(key, { ...history, states, reports: new Map(history.reports).set(replica, cell) });
-    return states.slice(history.states.length);
+    const reports = new Map(history.reports).set(replica, cell);
+    this.#keep(key, { ...history, states, reports, ...(reread && { reread }) });
+    return reread ? undefined : states.slice(history.states.length);
   }
 
   /** Starts over after a gap, because the client reads again. */
@@ -111,6 +122,10 @@ export class MergeHistory {
     else this.#keys.set(key, kept);
   }
 
+  #mayNeedDropped(replica: string, report: Cell, latest: Cell | undefined): boolean {
+    return this.#behind.has(replica) && latest !== undefined && !this.#includes(report, latest);
+  }
+
   #isBehind({ reports }: KeyHistory, replica: string, state: Cell): boolean {
     const report = reports.get(replica);
     return !report || !this.#includes(report, state);
@@ -127,15 +142,11 @@ export class MergeHistory {
   }
 
   /** Returns whether the report or a state shows an unreported write from before `sinceUs`, concurrent with the other. */
-  #showsOldWrite({ states }: KeyHistory, report: Cell): boolean {
-    const isMissed = (vector: VersionVector | undefined, by: Cell): boolean =>
-      vector?.entries().some(([actor, counter]) => {
-        const dot = { actor, counter };
-        if (actor === PI || counter >= this.#sinceUs || covers(by.context, dot)) return false;
-        return newestTimeUs(by) > counter && ![report, ...states].some((one) => isOnly(one, dot));
-      }) === true;
-    const shows = ({ context, siblings }: Cell, other: Cell): boolean =>
-      isMissed(context, other) || siblings.some(({ past }) => isMissed(past, other));
+  #showsOldWrite({ states, reread = emptyVector }: KeyHistory, report: Cell): boolean {
+    const shows = (cell: Cell, by: Cell): boolean =>
+      missedWrites(cell, by, this.#sinceUs).some(
+        (dot) => !covers(reread, dot) && ![report, ...states].some((one) => addsOnly(one, dot, by)),
+      );
     return states.some((cell) => shows(cell, report) || shows(report, cell));
   }
 
@@ -153,8 +164,4 @@ function mayCrossDropped({ dropped }: KeyHistory, { context }: Cell): boolean {
     .entries()
     .filter(([actor, counter]) => low.get(actor) !== counter);
   return differing.toArray().length > 1;
-}
-
-function isOnly({ siblings: [only, other] }: Cell, { actor, counter }: Dot): boolean {
-  return !other && only?.dot.actor === actor && only.dot.counter === counter;
 }

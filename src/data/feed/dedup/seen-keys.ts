@@ -147,10 +147,10 @@ export class SeenKeys {
    * Clears the cache after a gap, and returns the new horizon. Emitted states may not have arrived, and the client
    * rereads at `nowUs` or later.
    */
-  clear(nowUs: number): number {
+  clear(nowUs: number, { keepsHistory = false } = {}): number {
     for (const record of this.#records.values()) this.#holding?.remove(cellsOf(record));
     this.#records.clear();
-    this.#options.history?.clear(nowUs + clockSlackUs);
+    if (!keepsHistory) this.#options.history?.clear(nowUs + clockSlackUs);
     this.#evictedKeys = new EvictedKeys();
     this.#chars = 0;
     this.raiseHorizon(Math.max(this.#newestUs, nowUs));

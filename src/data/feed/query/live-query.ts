@@ -193,7 +193,7 @@ export class LiveQuery {
   }
 
   #reportWrite(replica: string, change: Change, concern: Concern, isPast: boolean): void {
-    const { seen, limits } = this.#options;
+    const { seen } = this.#options;
     const { key, cell, expired } = change;
     const isNew = !this.#unsettled.has(key);
     if (isNew && concern === 'NONE') return;
@@ -201,14 +201,19 @@ export class LiveQuery {
     const isRepeated = isNew && seen.hasEmitted(key, cell);
     const state = this.#follow(key, concern, newestTimeUs(cell));
     const reports: Report[] = [...(isNew ? this.#missedReports(change) : []), [replica, cell]];
-    if (!this.#recordUnsent(change, concern, reports) || this.#unsettled.size > limits.maxKeys)
-      return this.#owner.onGap('unread');
+    if (!this.#recordUnsent(change, concern, reports)) return this.#owner.onGap('unmerged');
+    if (this.#isOverLimits()) return this.#owner.onGap('unread');
     if (expired) this.#noteExpiry(cell);
     if (!isRepeated) {
       this.#noteListing(replica, state, concern);
       if (isNew && (isPast || this.#isLate(change))) this.#readSoon(key, true);
     }
     this.#confirm(state, change, reports);
+  }
+
+  #isOverLimits(): boolean {
+    const { maxKeys, queueChars } = this.#options.limits;
+    return this.#unsettled.size > maxKeys || (this.#skipped?.size ?? 0) > queueChars;
   }
 
   /** Forgets everything after a gap, because the client reads again. */
@@ -435,24 +440,24 @@ export class LiveQuery {
     return { ...toEntry(keyspace(), key, { cell, nowMs, ignoresLosers: true }), atMs: nowMs };
   }
 
-  /** Collects the matching states that the reports show, alone or joined. Returns false if it cannot find or keep them. */
+  /** Collects the matching states that the reports show, alone or joined. Returns false if it cannot find them. */
   #recordUnsent({ key, cell }: Change, concern: Concern, reports: readonly Report[]): boolean {
-    const { limits, seen, reportsSkipped } = this.#options;
+    const { seen, reportsSkipped } = this.#options;
     if (!reportsSkipped) return true;
     const skipped = (this.#skipped ??= new SkippedStates(seen));
     if (isMatching(concern)) skipped.add(key, withoutIntent(cell));
+    let isComplete = true;
     for (const [replica, reported] of reports) {
       const own = withoutIntent(reported);
       const added = seen.statesAddedBy(replica, key, own);
-      if (!added) return false;
-      for (const joined of added.filter((state) => state !== own)) {
-        // A pause would repeat the report, and the history would not add this state again.
+      isComplete &&= added !== undefined;
+      for (const joined of (added ?? []).filter((state) => state !== own)) {
+        // A pause would repeat the report, so a long merge counts as a match. At worst, that causes a needless departure.
         const entry = unlessLong(() => this.#entryOf(key, joined));
-        if (!entry) return false;
-        if (this.#matches(entry)) skipped.add(key, joined);
+        if (!entry || this.#matches(entry)) skipped.add(key, joined);
       }
     }
-    return skipped.size <= limits.queueChars;
+    return isComplete;
   }
 }
 

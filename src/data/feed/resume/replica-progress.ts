@@ -45,6 +45,7 @@ export const gapReasons: Readonly<Record<string, string>> = {
   moved:
     'Data moved to other replicas. Changes that were not fully confirmed before the move are not delivered.',
   unread: 'A key changed, but too few replicas responded to read its current state.',
+  unmerged: 'A read may have combined concurrent writes into a state that the feed cannot rebuild.',
   backlog: 'Too much changed in the keyspace for the live query to catch up.',
   expired: 'Entries of the live query may have expired.',
   repaired: 'A repair of the replicas may have changed some keys.',

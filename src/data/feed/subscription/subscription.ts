@@ -401,7 +401,7 @@ export class Subscription<T> implements Subscriber {
     const { key, isLock } = change;
     const cell = withoutIntent(change.cell);
     const added = isLock ? [] : seen.statesAddedBy(replica, key, cell);
-    if (!added) return this.#emitGap('unread');
+    if (!added) return this.#emitGap('unmerged');
     const skipped = (this.#skipped ??= new SkippedStates(seen));
     if (!isLock && reportsSkipped !== 'once') skipped.add(key, cell);
     for (const state of added) skipped.add(key, state);
@@ -466,16 +466,16 @@ export class Subscription<T> implements Subscriber {
 
   #emitGap(reason: string): void {
     this.#isCoveredByGap = true;
-    this.#resetSeen();
+    this.#resetSeen({ keepsHistory: reason === 'unmerged' });
     this.#emit({ kind: 'gap', reason: gapReasons[reason] ?? reason, cursor: this.#cursor() });
   }
 
   /** After a gap the client rereads on its own, so the cache no longer describes what it has seen. */
-  #resetSeen(): void {
+  #resetSeen(options?: { keepsHistory: boolean }): void {
     const { clock, seen } = this.#options;
     [this.#skipped, this.#wasReset] = [undefined, true];
     this.#query?.reset();
-    this.#progress.raiseHorizon(seen.clear(clock.nowMs() * 1000));
+    this.#progress.raiseHorizon(seen.clear(clock.nowMs() * 1000, options));
   }
 
   /** Replaces a slow client's queue with a gap. Resuming from the gap's cursor replays the dropped events. */

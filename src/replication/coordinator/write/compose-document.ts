@@ -97,13 +97,13 @@ export function* documentOrError(
   if (version instanceof Error) return version;
   const batch = stored.siblings.filter((sibling) => !mint.start.siblings.includes(sibling));
   const overtook = batch.flatMap((sibling) => [...(sibling.overtook ?? []), sibling.writeId]);
-  const overtookAt = batch.flatMap((sibling) => [
-    ...(sibling.overtookAt ?? []),
+  const counters = batch.flatMap((sibling) => [
+    ...(sibling.overtookAt?.slice(0, -1) ?? []),
     sibling.dot.counter,
   ]);
   // The writes of a renewed version were minted under other dots.
-  const isPlain =
-    batch.every((sibling) => !sibling.earlier) && overtookAt.length === overtook.length;
+  const isPlain = batch.every((sibling) => !sibling.earlier) && counters.length === overtook.length;
+  const overtookAt = [...counters, mint.start.context.get(mint.actor) ?? 0];
   const next =
     batch.length > 0 ? { ...version, overtook, ...(isPlain && { overtookAt }) } : version;
   return write(found ? join(stored, ordinaryPart(found)) : stored, seen, next);
