@@ -10,6 +10,7 @@ import { operationTypeOf } from './links/operation.ts';
 import { shareResponseText } from './links/response-text.ts';
 import type { SchemaVersionContext } from './models/exchange.ts';
 import { ModelLink, type ModelOptions } from './models/model-link.ts';
+import { acceptStreamedResults } from './streaming.ts';
 
 export { signIn, signOut, type SignOutOptions } from './links/identity-link.ts';
 export { indexedDbOutbox, type IndexedDbOutboxOptions } from './outbox/indexed-db-outbox.ts';
@@ -17,7 +18,7 @@ export { watchLiveStatus, type LiveStatus } from './sync/live-status.ts';
 export type { ModelOptions } from './models/model-link.ts';
 export type { MutationContext } from './models/writes/model-writes.ts';
 
-export interface ConnectOptions extends QuorateLinkOptions {
+export interface ConnectOptions<C extends ApolloClient = ApolloClient> extends QuorateLinkOptions {
   /**
    * An API key, a JWT, or a function that returns the current one (undefined when signed out). The client calls the
    * function often to detect a change of user, so it should return a cached token.
@@ -38,6 +39,15 @@ export interface ConnectOptions extends QuorateLinkOptions {
    * @default Typed queries are live, and typed mutations are optimistic and queued.
    */
   readonly models?: ModelOptions | false;
+  /**
+   * The classes of `@apollo/client-react-streaming` or a framework's integration, for streaming server rendering.
+   *
+   * @default Those of `@apollo/client`.
+   */
+  readonly classes?: {
+    readonly ApolloClient: new (options: never) => C;
+    readonly InMemoryCache: typeof InMemoryCache;
+  };
   /** @deprecated Use `keepAliveMs`. */
   readonly askEveryMs?: number;
 }
@@ -53,7 +63,10 @@ const requestTimeoutMs = 40_000;
  * @example
  * const client = connect('https://data.example.com/app/graphql', { credential: () => user.token });
  */
-export function connect(address: string, options: ConnectOptions = {}): ApolloClient {
+export function connect<C extends ApolloClient = ApolloClient>(
+  address: string,
+  options: ConnectOptions<C> = {},
+): C {
   // eslint-disable-next-line @typescript-eslint/no-deprecated -- supports the old name
   const keepAliveMs = options.keepAliveMs ?? options.askEveryMs ?? 10_000;
   const url = new URL(address, typeof location === 'undefined' ? undefined : location.href).href;
@@ -77,11 +90,12 @@ export function connect(address: string, options: ConnectOptions = {}): ApolloCl
     ...options,
     ...(hookStorage && { outbox: hookStorage }),
   });
-  const cache = new InMemoryCache({ typePolicies, possibleTypes });
-  const client = new ApolloClient({
-    link: modelLink ? modelLink.concat(chain) : chain,
-    cache,
-  });
+  const { classes = { ApolloClient, InMemoryCache } } = options;
+  const cache = new classes.InMemoryCache({ typePolicies, possibleTypes });
+  const link = modelLink ? modelLink.concat(chain) : chain;
+  // A subclass accepts only the cache of its package, and checks that itself.
+  const client = new classes.ApolloClient({ link, cache } as never) as C;
+  if (options.classes) acceptStreamedResults(client, { link, identity, modelLink });
   modelLink?.attach(client, cache);
   if (identity.isTracked) checkUserBeforeCacheReads(client);
   return client;

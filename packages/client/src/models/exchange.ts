@@ -1,4 +1,4 @@
-import { Observable } from '@apollo/client';
+import { Observable, type ApolloLink } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import type { FormattedExecutionResult } from 'graphql';
 import { asError } from '../errors.ts';
@@ -49,5 +49,32 @@ export function deferred<T>(start: () => Observable<T> | Promise<Observable<T>>)
       (error: unknown) => observer.error(error),
     );
     return undefined;
+  });
+}
+
+type Result = ApolloLink.Result;
+export type Step = Observable<Result> | Promise<Observable<Result>>;
+
+export function just(result: Result): Observable<Result> {
+  return new Observable((observer) => {
+    observer.next(result);
+    observer.complete();
+  });
+}
+
+/** Replaces each result with those of `step`, synchronously unless `step` returns a promise. */
+export function concatResults(source: Observable<Result>, step: (result: Result) => Step) {
+  return new Observable<Result>((observer) => {
+    let open = 1;
+    const error = (thrown: unknown): void => observer.error(thrown);
+    const complete = (): void => {
+      if (--open === 0) observer.complete();
+    };
+    const next = (result: Result): void => {
+      open++;
+      const results = deferred(() => step(result));
+      observer.add(results.subscribe({ next: (one) => observer.next(one), error, complete }));
+    };
+    return source.subscribe({ next, error, complete });
   });
 }

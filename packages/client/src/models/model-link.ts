@@ -20,11 +20,11 @@ import { Watches } from './cache/watches.ts';
 import { WrittenResults } from './cache/written-results.ts';
 import { selectedFields } from './documents/selections.ts';
 import type { Response } from './data/response-reader.ts';
-import { deferred } from './exchange.ts';
+import { deferred, just } from './exchange.ts';
 import { mayBeTyped, Recovery } from './live/recovery.ts';
 import { offlineRefusalOf } from './offline-refusal.ts';
 import { membersOf, type ModelCatalog } from './schema/catalog.ts';
-import { isTyped, just, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
+import { isTyped, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
 import { ModelWrites } from './writes/model-writes.ts';
 import { typedFieldsOf, mutationIdPrefix } from './writes/pending-mutation.ts';
@@ -155,6 +155,11 @@ export class ModelLink extends ApolloLink {
       const results = sendOperation(call);
       return feed ? results : this.#withCatchUp(operation, results);
     });
+  }
+
+  /** Returns false if the query is already loaded, so that the cache would hide this result. */
+  showStreamed({ query, variables }: ApolloLink.Operation, data: unknown): boolean {
+    return this.#written.add({ query, variables, data }) === undefined;
   }
 
   #current(): UserModels {

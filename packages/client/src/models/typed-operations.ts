@@ -1,5 +1,5 @@
 /** Sends the application's typed operations, and takes their responses into the user's data before Apollo sees them. */
-import { Observable, type ApolloLink, type ObservableQuery } from '@apollo/client';
+import type { ApolloLink, Observable, ObservableQuery } from '@apollo/client';
 import { OperationTypeNode } from 'graphql';
 import { isDenial } from '../access.ts';
 import { usesKeys } from '../endpoints.ts';
@@ -15,7 +15,7 @@ import type { AcceptOptions, Response } from './data/response-reader.ts';
 import { hasSummary, summaryFields } from './data/summary-fields.ts';
 import { findRoundedLiteral } from './documents/rounded-literals.ts';
 import { project, selectedFields, type Request } from './documents/selections.ts';
-import { deferred } from './exchange.ts';
+import { concatResults, just, type Step } from './exchange.ts';
 import { isGenericQuery } from './live/recovery.ts';
 import { markStaleLists } from './live/stale-reads.ts';
 import { membersOf } from './schema/catalog.ts';
@@ -282,30 +282,4 @@ function unloadLists(
       data.listChanged(list);
     }
   }
-}
-
-type Step = Observable<Result> | Promise<Observable<Result>>;
-
-export function just(result: Result): Observable<Result> {
-  return new Observable((observer) => {
-    observer.next(result);
-    observer.complete();
-  });
-}
-
-/** Replaces each result with those of `step`, synchronously unless `step` returns a promise. */
-function concatResults(source: Observable<Result>, step: (result: Result) => Step) {
-  return new Observable<Result>((observer) => {
-    let open = 1;
-    const error = (thrown: unknown): void => observer.error(thrown);
-    const complete = (): void => {
-      if (--open === 0) observer.complete();
-    };
-    const next = (result: Result): void => {
-      open++;
-      const results = deferred(() => step(result));
-      observer.add(results.subscribe({ next: (one) => observer.next(one), error, complete }));
-    };
-    return source.subscribe({ next, error, complete });
-  });
 }

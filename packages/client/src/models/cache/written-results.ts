@@ -15,7 +15,7 @@ const warnings = {
 type Read = Pick<Cache.ReadOptions, 'query' | 'variables' | 'id' | 'rootId'>;
 
 /**
- * Shows the typed results that the application writes, as streaming server rendering does, until the engine has read
+ * Shows the typed results that the application writes or a server streams, until the engine has read
  * them. They have neither whole records nor revisions, so they stay in a plain cache behind the client's own.
  */
 export class WrittenResults {
@@ -23,6 +23,7 @@ export class WrittenResults {
   readonly #deps: UserModelsDeps;
   readonly #recovery: Recovery;
   readonly #models: () => UserModels;
+  readonly #readLoaded: (options: Cache.ReadOptions) => unknown;
   readonly #warned = new Set<string>();
   #isUsed = false;
 
@@ -32,6 +33,7 @@ export class WrittenResults {
     this.#models = models;
     identity.subscribe(({ type }) => type === 'claimsChanged' && this.clear());
     const [read, diff] = [cache.read.bind(cache), cache.diff.bind(cache)];
+    this.#readLoaded = read;
     const writeQuery = cache.writeQuery.bind(cache);
     const mutate = client.mutate.bind(client) as (options: unknown) => Promise<never>;
     cache.read = (options: Cache.ReadOptions) =>
@@ -44,14 +46,8 @@ export class WrittenResults {
     }) as typeof diff;
     cache.writeQuery = (options) => {
       // Apollo stores responses with this method too, and then passes their extensions.
-      if ('extensions' in options || !isRoot(options) || !mayBeTyped(models(), fieldsOf(options)))
-        return writeQuery(options);
-      const loaded = models().source.current && read({ ...options, optimistic: false });
-      if (!loaded) {
-        this.#isUsed = true;
-        this.#written.writeQuery(options);
-        this.makeLive();
-      } else if (!sameJson(loaded, options.data)) this.#warn(warnings.writeQuery);
+      const loaded = 'extensions' in options ? undefined : this.add(options);
+      if (loaded && !sameJson(loaded, options.data)) this.#warn(warnings.writeQuery);
       return writeQuery(options);
     };
     client.mutate = (options: ApolloClient.MutateOptions) => {
@@ -61,6 +57,18 @@ export class WrittenResults {
         this.#warn(warnings.optimisticResponse);
       return mutate(options);
     };
+  }
+
+  /** Keeps the result of a typed query. If the engine has loaded that query, returns the engine's result instead. */
+  add(options: Read & { readonly data: unknown }): unknown {
+    const models = this.#models();
+    if (!isRoot(options) || !mayBeTyped(models, fieldsOf(options))) return undefined;
+    const loaded = models.source.current && this.#readLoaded({ ...options, optimistic: false });
+    if (loaded) return loaded;
+    this.#isUsed = true;
+    this.#written.writeQuery(options);
+    this.makeLive();
+    return undefined;
   }
 
   /** Has the live queries read that show a written result, because they send no request themselves. */

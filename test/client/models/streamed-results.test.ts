@@ -1,0 +1,127 @@
+import { gql } from '@apollo/client';
+import {
+  ApolloClient,
+  InMemoryCache,
+  readFromReadableStream,
+  skipDataTransport,
+  teeToReadableStream,
+} from '@apollo/client-react-streaming';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { signIn, signOut } from '../../../packages/client/src/connect.ts';
+import { tokenOf } from '../fake-network.ts';
+import { createTypedWorld, idsOf, mutations } from '../typed-world.ts';
+import { finish, pass } from '../world.ts';
+
+const classes = { ApolloClient, InMemoryCache };
+const list = gql('query List { tasks(first: 3) { totalCount nodes { id project { name } } } }');
+const textOf = (data) => data && idsOf(data.tasks) + data.tasks.totalCount;
+
+let world, client;
+beforeEach(async () => {
+  world = await createTypedWorld(['ann', 'bob']);
+  await world.run('bob', mutations.remove, { id: 'a' });
+});
+afterEach(() => world.close());
+
+/** Returns the events that a server sends with Ann's page. */
+async function render(query = list) {
+  const events = [];
+  const server = world.connect({ classes, credential: tokenOf('ann'), models: { live: false } });
+  const controller = { enqueue: (event) => events.push(JSON.stringify(event)) };
+  await finish(server.query({ query, context: teeToReadableStream(() => controller, {}) }));
+  world.network.requests.length = 0;
+  return events.map((event) => JSON.parse(event));
+}
+
+async function receive(events, query = list) {
+  const context = readFromReadableStream(ReadableStream.from(events), {});
+  return (await finish(client.query({ query, context, fetchPolicy: 'network-only' }))).data;
+}
+
+const learnModels = () => finish(client.query({ query: gql('{ task(id: "f") { id } }') }));
+
+describe.each([
+  ['a new client', {}, () => undefined],
+  ['a client that knows the models', {}, learnModels],
+  [
+    'a client with an asynchronous credential',
+    { credential: async () => world.token },
+    learnModels,
+  ],
+])('a result that is streamed to %s', (_, options, prepare) => {
+  let events;
+  beforeEach(async () => {
+    client = world.connect({ classes, ...options });
+    await prepare();
+    events = await render();
+  });
+
+  test('needs no request, and becomes live without a blank', async () => {
+    await world.run('ann', mutations.remove, { id: 'b' });
+    expect(textOf(await receive(events))).toBe('abc6');
+    expect(world.network.requests).toEqual([]);
+    const seen = new Set();
+    client
+      .watchQuery({ query: list, context: skipDataTransport({}) })
+      .subscribe(({ data }) => seen.add(textOf(data)));
+    await pass(3_000);
+    expect([...seen]).toEqual(['abc6', 'acd5']);
+    await world.run('ann', mutations.remove, { id: 'a' });
+    await pass(3_000);
+    expect([...seen].at(-1)).toBe('cde4');
+  });
+
+  test('is read again for another user', async () => {
+    world.token = tokenOf('bob');
+    await finish(signIn(client));
+    expect(textOf(await receive(events))).toBe('bcd5');
+  });
+
+  test('is not shown to a user whom the client has yet to notice', async () => {
+    await finish(signIn(client));
+    const seen = new Set();
+    const context = skipDataTransport(readFromReadableStream(ReadableStream.from(events), {}));
+    client.watchQuery({ query: list, context }).subscribe(({ data }) => seen.add(textOf(data)));
+    world.token = tokenOf('bob');
+    await pass(3_000);
+    expect([...seen].filter(Boolean)).toEqual(['bcd5']);
+  });
+
+  test('is refused after signing out', async () => {
+    await finish(signOut(client));
+    await expect(receive(events)).rejects.toThrow('signed out');
+    expect(client.readQuery({ query: list })).toBeNull();
+  });
+
+  test('is read again if the query is loaded, because either result may be the older one', async () => {
+    await finish(client.query({ query: list }));
+    await world.run('ann', mutations.remove, { id: 'b' });
+    expect(textOf(await receive(events))).toBe('acd5');
+  });
+
+  test('is read again if it has errors', async () => {
+    events[0].value.errors = [{ message: 'Unavailable' }];
+    expect(textOf(await receive(events))).toBe('abc6');
+    expect(world.requestsNamed('List')).toHaveLength(1);
+  });
+});
+
+test.each([
+  ['ann', 0],
+  ['bob', 1],
+])("%s gets their own value of a key from Ann's page", async (user, requests) => {
+  const query = gql('{ get(keyspace: "newest", key: "k") { entry { id current { value } } } }');
+  for (const tenant of ['ann', 'bob']) {
+    await world.create('newest', tenant);
+    await world.put('newest', 'k', tenant, { tenant });
+  }
+  client = world.connect({ classes, credential: tokenOf(user) });
+  expect((await receive(await render(query), query)).get.entry.current.value).toBe(user);
+  expect(world.network.requests).toHaveLength(requests);
+});
+
+test('a page carries neither unselected fields, the models nor the session token', async () => {
+  const [{ value }] = await render();
+  expect(JSON.stringify(value.data)).not.toContain('due');
+  expect(Object.keys(value.extensions)).toEqual(['quorateUser']);
+});
