@@ -47,6 +47,7 @@ const exclusions = read('DerivedNormalizationProps')
   .map(({ range }) => range.map(parseHex));
 const isExcluded = ([code]: Entry): boolean =>
   exclusions.some(([first = 0, last = first]) => code >= first && code <= last);
+const composites = canonical.filter((entry) => !isExcluded(entry));
 
 const decomposable = new Set(canonical.map(([code]) => code));
 const marks = new Set(classes.map(([code]) => code));
@@ -73,11 +74,7 @@ ${license}*/
 `;
 const tables = [
   printTable('combiningClasses', 'The canonical combining classes other than 0.', classes),
-  printTable(
-    'composites',
-    'The canonical decompositions that composition reverses.',
-    canonical.filter((entry) => !isExcluded(entry)),
-  ),
+  printTable('composites', 'The canonical decompositions that composition reverses.', composites),
   printTable(
     'excludedComposites',
     'The other canonical decompositions.',
@@ -101,5 +98,30 @@ writeFileSync(
   [
     header('the first and the last code point of a range'),
     printTable('wordCharacters', 'Letters, marks and numbers.', ranges),
+  ].join('\n'),
+);
+
+/** Subtracts the previous entry from each one, so that the table compresses well. */
+function printDifferences(name: string, entries: readonly Entry[]): string {
+  const rows = entries.map((entry) => entry.flat());
+  const differences = rows.map((row, at): Entry => {
+    const [code = 0, ...values] = row.map((value, column) => value - (rows[at - 1]?.[column] ?? 0));
+    return [code, values];
+  });
+  return printTable(name, "See the gateway's table of the same name.", differences);
+}
+
+writeFileSync(
+  new URL('../packages/client/src/sync/unicode-tables.generated.ts', import.meta.url),
+  [
+    header('the difference between two consecutive rows of numbers'),
+    printDifferences('combiningClasses', classes),
+    printDifferences('composites', composites),
+    printDifferences(
+      'excludedComposites',
+      canonical.filter(isExcluded).map(([code]) => [code, []]),
+    ),
+    printDifferences('foldings', foldings),
+    printDifferences('wordCharacters', ranges),
   ].join('\n'),
 );

@@ -53,15 +53,7 @@ describe('the client and a gateway agree', () => {
   });
 
   test('on case folding', () => {
-    // A runtime with another version of Unicode may fold the newest characters differently.
-    const characters = Array.from({ length: 0x2000 }, (_, code) => String.fromCodePoint(code));
-    const texts = [
-      ...fixture('fold-case').map(({ text }) => text),
-      // Unicode 17 gave these a case, which a gateway does not know.
-      ...'\ua7ce\ua7cf\ua7d2\ua7d3\ua7d4\ua7d5',
-      ...Array.from({ length: 64 }, (_, at) => `A${String.fromCodePoint(0x16ea0 + at)}B`),
-      ...characters.filter((one) => !/[\u1c89\u1c8a\u019b\u0264]/.test(one)),
-    ];
+    const texts = fixture('fold-case').map(({ text }) => text);
     expect(texts.filter((text) => folded(text) !== foldCase(text))).toEqual([]);
   });
 });

@@ -1,15 +1,10 @@
-/** Leaves out the dotless i, and the letters that got a case after Unicode 16, which is a gateway's version. */
-const foldable = /[^ı\ua7ce\ua7d2\ua7d4\u{16ea0}-\u{16eb8}]+/gu;
+import { compose, decompose, fold } from './unicode.ts';
+
+const isAscii = (text: string): boolean => !/[^\0-\x7f]/.test(text);
 
 /** Returns one spelling for all strings that differ only in case or Unicode composition. */
 export function foldCase(text: string): string {
-  // Unicode's case folding has no final sigma, and turns Cherokee into uppercase.
-  return text
-    .normalize('NFD')
-    .replace(foldable, (run) => run.toLowerCase().toUpperCase().toLowerCase())
-    .replaceAll('ς', 'σ')
-    .replace(/\p{Script=Cherokee}+/gu, (run) => run.toUpperCase())
-    .normalize('NFC');
+  return isAscii(text) ? text.toLowerCase() : compose(fold(decompose(text)));
 }
 
 /** The accents of Latin, Greek and Cyrillic, and the points of Hebrew and Arabic. */
@@ -34,8 +29,9 @@ const plainLetters: Readonly<Record<string, string>> = {
 
 /** Like `foldCase`, but also removes accents. "й" is a separate letter, and stays. */
 export function foldAccents(text: string): string {
-  return foldCase(text)
-    .replace(/[^й]+/g, (run) => run.normalize('NFD').replace(accent, ''))
-    .replace(/[æ-ŧ]/g, (letter) => plainLetters[letter] ?? letter)
-    .normalize('NFC');
+  if (isAscii(text)) return text.toLowerCase();
+  const bare = foldCase(text)
+    .replace(/[^й]+/g, (run) => decompose(run).replace(accent, ''))
+    .replace(/[æ-ŧ]/g, (letter) => plainLetters[letter] ?? letter);
+  return compose(decompose(bare));
 }

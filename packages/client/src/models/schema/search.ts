@@ -1,5 +1,6 @@
-/** Evaluates `matches` as a gateway does, but with the runtime's Unicode data in place of the gateway's tables. */
+/** Evaluates `matches` as a gateway does. */
 import { foldAccents } from '../../sync/fold-case.ts';
+import { wordCharacters } from '../../sync/unicode.ts';
 
 /** The scripts that are searched by pairs of characters. */
 const paired =
@@ -34,6 +35,8 @@ function pairsOf(run: string): readonly string[] {
   return chars.length === 1 ? chars : chars.slice(1).map((char, at) => `${chars[at]}${char}`);
 }
 
+let wordRuns: RegExp | undefined;
+
 function runsOf(text: string): readonly string[] {
   const plain = text
     .replace(ignored, '')
@@ -41,5 +44,6 @@ function runsOf(text: string): readonly string[] {
   const spaced = foldAccents(plain)
     .replace(/[\u2018\u2019\u02bb\u02bc]/g, "'")
     .replace(pairedRuns, ' $& ');
-  return spaced.match(/[\p{L}\p{M}\p{N}'\u{20000}-\u{3ffff}]+/gu) ?? [];
+  wordRuns ??= new RegExp(`[${wordCharacters()}'\u{20000}-\u{3ffff}]+`, 'gu');
+  return spaced.match(wordRuns) ?? [];
 }
