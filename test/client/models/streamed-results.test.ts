@@ -7,7 +7,8 @@ import {
   teeToReadableStream,
 } from '@apollo/client-react-streaming';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { signIn, signOut } from '../../../packages/client/src/connect.ts';
+import { print } from 'graphql';
+import { signIn, signOut, watchLiveStatus } from '../../../packages/client/src/connect.ts';
 import { tokenOf } from '../fake-network.ts';
 import { createTypedWorld, idsOf, mutations } from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
@@ -124,4 +125,98 @@ test('a page carries neither unselected fields, the models nor the session token
   const [{ value }] = await render();
   expect(JSON.stringify(value.data)).not.toContain('due');
   expect(Object.keys(value.extensions)).toEqual(['quorateUser']);
+});
+
+const paged = gql(`query Paged($after: Cursor) { tasks(first: 2, after: $after) {
+  nodes { id project { id tasks { totalCount } } } pageInfo { endCursor } } }`);
+const write = ([{ value }], cache = client.cache) =>
+  cache.writeQuery({ query: paged, data: value.data });
+
+describe.each([
+  ['streamed', (events) => receive(events, paged)],
+  [
+    'streamed while its query waits',
+    (events) => {
+      client.onQueryStarted({ id: 1, options: { query: print(paged) } });
+      setTimeout(() => events.forEach((event) => client.onQueryProgress({ id: 1, ...event })));
+    },
+  ],
+  ['streamed after the models', (events) => learnModels().then(() => receive(events, paged))],
+  ['written', write],
+  [
+    "restored from another client's cache",
+    (events) => {
+      const cache = new InMemoryCache();
+      write(events, cache);
+      client.restore(cache.extract());
+    },
+  ],
+])('a result that was %s', (_, supply) => {
+  let query;
+  const tasks = () => query.getCurrentResult().data.tasks;
+  const create = (id) =>
+    world.run('ann', mutations.create, { input: { id, projectId: 'p', due: 1 } });
+
+  /** The task 0 is created after the server's read. */
+  async function open(live = true) {
+    const events = await render(paged);
+    await create('0');
+    client = world.connect({ classes });
+    const supplied = supply(events);
+    if (supplied instanceof Promise) await supplied;
+    query = client.watchQuery({ query: paged, context: skipDataTransport({ live }) });
+    query.subscribe(() => undefined);
+    await pass(1);
+    expect(idsOf(tasks())).toBe('ab');
+  }
+
+  test('follows the count of a record that stays unchanged', async () => {
+    await open();
+    await pass(5_000);
+    await create('z');
+    await pass(5_000);
+    expect(tasks().nodes.map(({ project }) => project.tasks.totalCount)).toEqual([8, 8]);
+  });
+
+  test.each([true, false])('is extended by an immediate fetchMore (live: %s)', async (live) => {
+    await open(live);
+    await finish(query.fetchMore({ variables: { after: tasks().pageInfo.endCursor } }));
+    await pass(5_000);
+    expect(idsOf(tasks())).toBe('0abcd');
+  });
+
+  test('becomes live after an immediate fetchMore has failed', async () => {
+    await open();
+    world.network.fate = ({ operationName }) =>
+      operationName === 'Paged' && { code: 'BAD_USER_INPUT', responseMs: 3_000 };
+    const more = query
+      .fetchMore({ variables: { after: tasks().pageInfo.endCursor } })
+      .catch(({ message }) => message);
+    await pass(100);
+    world.network.fate = () => ({});
+    await pass(20_000);
+    expect([await more, idsOf(tasks())]).toEqual(['BAD_USER_INPUT', '0a']);
+  });
+
+  test.each([
+    [false, '0a'],
+    [true, '0abcd'],
+  ])('is called live only when it is current (fetchMore: %s)', async (isExtended, ids) => {
+    await open();
+    world.network.fate = () => ({ responseMs: 2_000 });
+    let state;
+    watchLiveStatus(client, (status) => ({ state } = status));
+    // Apollo holds back every change while `fetchMore` is loading.
+    let isLoading = isExtended;
+    if (isExtended)
+      void query
+        .fetchMore({ variables: { after: tasks().pageInfo.endCursor } })
+        .then(() => (isLoading = false));
+    const whileLive = new Set();
+    for (let step = 0; step < 150; step++) {
+      if (state === 'live' && !isLoading) whileLive.add(idsOf(tasks()));
+      await pass(100);
+    }
+    expect([...whileLive]).toEqual([ids]);
+  });
 });

@@ -24,7 +24,13 @@ import { deferred, just } from './exchange.ts';
 import { mayBeTyped, Recovery } from './live/recovery.ts';
 import { offlineRefusalOf } from './offline-refusal.ts';
 import { membersOf, type ModelCatalog } from './schema/catalog.ts';
-import { isTyped, sendOperation, withoutAdditions, type Call } from './typed-operations.ts';
+import {
+  isTyped,
+  sendOperation,
+  withoutAdditions,
+  type Call,
+  type FetchMoreContext,
+} from './typed-operations.ts';
 import { UserModels, type UserModelsDeps } from './user-models.ts';
 import { ModelWrites } from './writes/model-writes.ts';
 import { typedFieldsOf, mutationIdPrefix } from './writes/pending-mutation.ts';
@@ -132,7 +138,7 @@ export class ModelLink extends ApolloLink {
     if (!usesCache(operation)) return forward(operation);
     const call = { operation, forward, models: () => this.#current() };
     if (operationTypeOf(operation) === 'mutation') return deferred(() => this.#mutate(call));
-    return deferred(() => {
+    const exchange = deferred(() => {
       // The stored copy of the models is found by the user's name.
       if (this.#deps.identity.user.name === undefined && this.#shared.storage)
         void this.#deps.identity.tryCheck();
@@ -155,6 +161,11 @@ export class ModelLink extends ApolloLink {
       const results = sendOperation(call);
       return feed ? results : this.#withCatchUp(operation, results);
     });
+    const { quorateExtends, quorateReadsFirstPage } = operation.getContext() as FetchMoreContext;
+    if (!quorateExtends || !quorateReadsFirstPage) return exchange;
+    const { query, variables, context = {}, errorPolicy = 'none' } = quorateExtends.options;
+    const firstPage = { query, variables, context, errorPolicy, fetchPolicy: 'no-cache' } as const;
+    return deferred(() => operation.client.query(firstPage).then(() => exchange));
   }
 
   /** Returns false if the query is already loaded, so that the cache would hide this result. */
@@ -289,8 +300,12 @@ export class ModelLink extends ApolloLink {
   #markFetchMore(query: ObservableQuery): void {
     const fetchMore = query.fetchMore.bind(query);
     query.fetchMore = (options) => {
-      if (this.#current().catalog.models.length === 0) return fetchMore(options);
-      const context = { ...(options.context ?? query.options.context), quorateExtends: query };
+      const isUnread = [...this.#shared.watches.all].some(
+        (watch) => watch.query === query && this.#written.isUnread(watch),
+      );
+      if (!isUnread && this.#current().catalog.models.length === 0) return fetchMore(options);
+      const marks: FetchMoreContext = { quorateExtends: query, quorateReadsFirstPage: isUnread };
+      const context = { ...(options.context ?? query.options.context), ...marks };
       return fetchMore({ ...options, context: { ...context, queryDeduplication: false } });
     };
   }

@@ -35,6 +35,8 @@ type Result = ApolloLink.Result;
 /** The part of an operation's context that `fetchMore` sets. */
 export interface FetchMoreContext {
   readonly quorateExtends?: ObservableQuery;
+  /** Set if the query shows a result that the engine has not read, so that there is no list to extend yet. */
+  readonly quorateReadsFirstPage?: boolean;
 }
 
 export interface Call {
@@ -225,7 +227,8 @@ function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange)
 
 /** Directs the pages of a `fetchMore` to the lists that its query shows. */
 function appendingPages(models: UserModels, operation: Operation): Partial<AcceptOptions> {
-  const { quorateExtends: query } = operation.getContext() as FetchMoreContext;
+  const { quorateExtends: query, quorateReadsFirstPage } =
+    operation.getContext() as FetchMoreContext;
   if (!query) return {};
   const { data, demand } = models;
   const shown = [...demand.watchesOf]
@@ -255,8 +258,8 @@ function appendingPages(models: UserModels, operation: Operation): Partial<Accep
         return;
       }
       applyMore(data, list, page);
-      // Rows may have moved since the offset was chosen, so the page may have skipped some.
-      if (spec.offset) list.neededAt = data.tick();
+      // Rows may have moved since the offset or the cursor was chosen, so the page may have skipped some.
+      if (spec.offset || quorateReadsFirstPage) list.neededAt = data.tick();
     },
   };
 }

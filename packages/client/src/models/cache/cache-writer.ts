@@ -1,4 +1,4 @@
-import type { InMemoryCache } from '@apollo/client';
+import { InMemoryCache } from '@apollo/client';
 import { parse, type DocumentNode } from 'graphql';
 import { hasCode } from '../../errors.ts';
 import { shownPage } from '../../sync/pages.ts';
@@ -55,8 +55,8 @@ export class CacheWriter {
 
   /** Drops Apollo's memoized reads, because the catalog decides which entry a field leads to. */
   invalidate(): void {
-    const keys = this.#data.records().map(({ collection, id }) => recordKey(collection, id));
-    for (const id of ['ROOT_QUERY', ...keys])
+    // Apollo has stored records itself if a result arrived before the catalog. Our `extract` would add a snapshot.
+    for (const id of Object.keys(InMemoryCache.prototype.extract.call(this.#cache)))
       this.#cache.modify({ id, fields: (_, { INVALIDATE }) => INVALIDATE, broadcast: false });
   }
 

@@ -4,6 +4,7 @@ import { selectedFields, type Selected } from '../documents/selections.ts';
 import { mayBeTyped, type Recovery } from '../live/recovery.ts';
 import { membersOf } from '../schema/catalog.ts';
 import type { UserModels, UserModelsDeps } from '../user-models.ts';
+import type { Watch } from './watches.ts';
 
 const warnings = {
   writeQuery:
@@ -74,12 +75,17 @@ export class WrittenResults {
   /** Has the live queries read that show a written result, because they send no request themselves. */
   makeLive(): void {
     const { watches, isLiveByDefault } = this.#deps;
-    if (!this.#isUsed) return;
+    if (!this.#isUsed && !this.#recovery.hasForeignData) return;
     queueMicrotask(() => {
-      const queries = watches.liveQueries(isLiveByDefault);
-      if (queries.some(({ isEstablished, options }) => !isEstablished && this.#find(options)))
+      if (watches.liveQueries(isLiveByDefault).some((watch) => this.isUnread(watch)))
         this.#recovery.adoptCachedQueries();
     });
+  }
+
+  /** Returns whether a query may be showing a result that the engine has not read. */
+  isUnread({ isEstablished, fields, options }: Watch): boolean {
+    if (isEstablished || !mayBeTyped(this.#models(), fields)) return false;
+    return this.#recovery.hasForeignData || this.#find(options) !== undefined;
   }
 
   /** Drops the written result of a query, so that it cannot return once its records are hidden or evicted. */

@@ -55,11 +55,16 @@ export class Recovery {
     );
   }
 
+  /** Whether the cache may serve results that the engine has not read. */
+  get hasForeignData(): boolean {
+    return this.#hasForeignData;
+  }
+
   /** Schedules a retry if an outage or a push has failed a live query. */
   check(): void {
     if (this.#isStopped) return;
     const [stalled] = this.#stalled();
-    const isBehind = Boolean(stalled) || this.#needsModels();
+    const isBehind = Boolean(stalled) || this.#needsModels() || this.#unread().length > 0;
     const error = isBehind ? (stalled?.query?.getCurrentResult().error ?? this.#error) : undefined;
     livenessOf(this.#deps.client).report(this, statusOf(error && asError(error), isBehind));
     if (this.#cancel) return;
@@ -94,8 +99,8 @@ export class Recovery {
         (watch) => !isInvalidAfterPush(watch) || this.#triedWith.get(watch) !== catalog,
       );
       for (const watch of due) this.#triedWith.set(watch, catalog);
-      this.#hasForeignData = false;
       await Promise.allSettled(due.map(async ({ query }) => query?.refetch()));
+      this.#hasForeignData = this.#unread().some((watch) => !due.includes(watch));
     } catch (error) {
       this.#error = asError(error);
       this.#hasForeignData &&= isTransientWriteError(error);
@@ -106,6 +111,15 @@ export class Recovery {
 
   #liveQueries(): Watch[] {
     return this.#deps.watches.liveQueries(this.#deps.isLiveByDefault);
+  }
+
+  /** Returns the live queries that may be showing foreign data. */
+  #unread(): Watch[] {
+    if (!this.#hasForeignData) return [];
+    return this.#liveQueries().filter(
+      ({ isEstablished, fields, query }) =>
+        !isEstablished && mayBeTyped(this.#models(), fields) && !query?.getCurrentResult().error,
+    );
   }
 
   #needsModels(): boolean {
