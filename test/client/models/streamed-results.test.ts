@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { print } from 'graphql';
 import { signIn, signOut, watchLiveStatus } from '../../../packages/client/src/connect.ts';
 import { tokenOf } from '../fake-network.ts';
-import { createTypedWorld, idsOf, mutations } from '../typed-world.ts';
+import { createTypedWorld, idsOf, mutations, sdl } from '../typed-world.ts';
 import { finish, pass } from '../world.ts';
 
 const classes = { ApolloClient, InMemoryCache };
@@ -185,6 +185,19 @@ describe.each([
     expect(idsOf(tasks())).toBe('0abcd');
   });
 
+  test.each(['UNAUTHENTICATED', 'FORBIDDEN', 'INTERNAL'])(
+    'reports %s instead of staying stale',
+    async (code) => {
+      await open();
+      world.network.fate = () => ({ code });
+      world.network.startCode = code;
+      await pass(20_000);
+      let error;
+      watchLiveStatus(client, (status) => ({ error } = status));
+      expect((error ?? query.getCurrentResult().error)?.message).toContain(code);
+    },
+  );
+
   test('becomes live after an immediate fetchMore has failed', async () => {
     await open();
     world.network.fate = ({ operationName }) =>
@@ -219,4 +232,19 @@ describe.each([
     }
     expect([...whileLive]).toEqual([ids]);
   });
+});
+
+test('a result becomes live although its model is newer than the known ones', async () => {
+  const query = gql('{ notes { nodes { id } } }');
+  client = world.connect({ classes });
+  await learnModels();
+  await finish(world.gateway.push('ann', `${sdl} type Note @model { id: ID!  text: String }`));
+  await receive(await render(query), query);
+  const seen = new Set();
+  client
+    .watchQuery({ query, context: skipDataTransport({}) })
+    .subscribe(({ data }) => seen.add(idsOf(data?.notes)));
+  await world.run('ann', 'mutation { createNote(input: { id: "n" }) { id } }');
+  await pass(5_000);
+  expect([...seen]).toEqual(['', 'n']);
 });

@@ -100,3 +100,16 @@ test('whatever has no effect warns once, and responses do not', async () => {
     ['writeQuery', 'optimisticResponse'].map(expect.stringContaining),
   );
 });
+
+test('a written field that no model has is never sent to a gateway', async () => {
+  const local = 'query Local { theme }';
+  client.writeQuery({ query: gql(local), data: { theme: 'light' } });
+  const [page, status] = [world.query(client, local), world.show(client, useLiveStatus)];
+  for (const theme of ['dark', 'blue', 'red']) {
+    await pass(5_000);
+    client.writeQuery({ query: gql(local), data: { theme } });
+  }
+  await pass(100);
+  expect([page.now.data, status.now.state]).toEqual([{ theme: 'red' }, 'live']);
+  expect(world.requestsNamed('Local')).toEqual([]);
+});

@@ -1,7 +1,7 @@
 import { InMemoryCache, type ApolloClient, type Cache } from '@apollo/client';
 import { sameJson } from '../../sync/json.ts';
 import { selectedFields, type Selected } from '../documents/selections.ts';
-import { mayBeTyped, type Recovery } from '../live/recovery.ts';
+import { isGenericQuery, mayBeTyped, type Recovery } from '../live/recovery.ts';
 import { membersOf } from '../schema/catalog.ts';
 import type { UserModels, UserModelsDeps } from '../user-models.ts';
 import type { Watch } from './watches.ts';
@@ -26,6 +26,7 @@ export class WrittenResults {
   readonly #models: () => UserModels;
   readonly #readLoaded: (options: Cache.ReadOptions) => unknown;
   readonly #warned = new Set<string>();
+  readonly #checkedFields = new Set<string>();
   #isUsed = false;
 
   constructor(deps: UserModelsDeps, models: () => UserModels, recovery: Recovery) {
@@ -63,8 +64,11 @@ export class WrittenResults {
   /** Keeps the result of a typed query. If the engine has loaded that query, returns the engine's result instead. */
   add(options: Read & { readonly data: unknown }): unknown {
     const models = this.#models();
-    if (!isRoot(options) || !mayBeTyped(models, fieldsOf(options))) return undefined;
-    const loaded = models.source.current && this.#readLoaded({ ...options, optimistic: false });
+    if (!isRoot(options)) return undefined;
+    const isTyped = mayBeTyped(models, fieldsOf(options));
+    if (!isTyped && !this.#checkUnknown(fieldsOf(options))) return undefined;
+    const loaded =
+      isTyped && models.source.current && this.#readLoaded({ ...options, optimistic: false });
     if (loaded) return loaded;
     this.#isUsed = true;
     this.#written.writeQuery(options);
@@ -106,6 +110,16 @@ export class WrittenResults {
   clear(): void {
     if (this.#isUsed) void this.#written.reset();
     this.#isUsed = false;
+    this.#checkedFields.clear();
+  }
+
+  /** Asks for the models once for each unknown field, which a push may have added. Returns whether it did. */
+  #checkUnknown(fields: readonly Selected[]): boolean {
+    const { size } = this.#checkedFields;
+    for (const { name } of fields) if (!isGenericQuery(name)) this.#checkedFields.add(name);
+    if (this.#checkedFields.size === size) return false;
+    this.#recovery.adoptCachedQueries();
+    return true;
   }
 
   #find(options: Read) {

@@ -64,7 +64,7 @@ export class Recovery {
   check(): void {
     if (this.#isStopped) return;
     const [stalled] = this.#stalled();
-    const isBehind = Boolean(stalled) || this.#needsModels() || this.#unread().length > 0;
+    const isBehind = Boolean(stalled) || this.#needsModels();
     const error = isBehind ? (stalled?.query?.getCurrentResult().error ?? this.#error) : undefined;
     livenessOf(this.#deps.client).report(this, statusOf(error && asError(error), isBehind));
     if (this.#cancel) return;
@@ -90,12 +90,14 @@ export class Recovery {
   }
 
   async #retry(): Promise<void> {
+    // If a gateway refuses to send the models, these queries will not look typed afterward.
+    const unread = this.#unread();
     try {
       // A refetch would show `loading` on every attempt, so a request of our own probes the gateway.
       if (this.#hasForeignData || this.#needsModels() || this.#stalled().length > 0)
         await this.#models().source.refresh();
-      const { catalog } = this.#models();
-      const due = this.#stalled().filter(
+      const { catalog, source } = this.#models();
+      const due = this.#stalled(source.hasExtension ? [] : unread).filter(
         (watch) => !isInvalidAfterPush(watch) || this.#triedWith.get(watch) !== catalog,
       );
       for (const watch of due) this.#triedWith.set(watch, catalog);
@@ -103,7 +105,7 @@ export class Recovery {
       this.#hasForeignData = this.#unread().some((watch) => !due.includes(watch));
     } catch (error) {
       this.#error = asError(error);
-      this.#hasForeignData &&= isTransientWriteError(error);
+      this.#hasForeignData &&= isTransientWriteError(error) || this.#needsModels();
     }
     this.#cancel = undefined;
     this.check();
@@ -124,17 +126,19 @@ export class Recovery {
 
   #needsModels(): boolean {
     const models = this.#models();
+    if (this.#hasForeignData) return this.#liveQueries().length > 0;
     return (
       models.source.isOutdated &&
       this.#liveQueries().some(({ fields }) => mayBeTyped(models, fields))
     );
   }
 
-  #stalled(): Watch[] {
+  #stalled(unread: readonly Watch[] = []): Watch[] {
     return this.#liveQueries().filter((watch) => {
       const { query, fields, isEstablished, hasLoaded } = watch;
       if (isInvalidAfterPush(watch)) return true;
-      if (!query || !(hasLoaded || mayBeTyped(this.#models(), fields))) return false;
+      if (!query) return false;
+      if (!hasLoaded && !mayBeTyped(this.#models(), fields)) return unread.includes(watch);
       const { error, loading } = query.getCurrentResult();
       if (loading) return false;
       if (!error) return this.#hasForeignData && !isEstablished;
