@@ -19,7 +19,9 @@ const hexOf = (some) => some.slice(0, 10).map((char) => char.codePointAt(0).toSt
 test.each(['foldCase', 'foldAccents'])('%s agrees with a gateway on every character', (name) => {
   const differs = (text) => client[name](text) !== gateway[name](text);
   // The marks around a character reveal its combining class.
-  expect(hexOf(characters.filter((char) => differs(`${char} A\u0345${char}\u0334`)))).toEqual([]);
+  expect(
+    hexOf(characters.filter((char) => differs(char) || differs(`${char} A\u0345${char}\u0334`))),
+  ).toEqual([]);
 });
 
 test.each(['foldCase', 'foldAccents'])('%s agrees with a gateway on sequences', (name) => {
