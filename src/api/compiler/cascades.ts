@@ -6,6 +6,7 @@ import type { Operation } from '../../data/rules/rule.ts';
 import type { DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import type { Problems } from './problems.ts';
+import { readReferences } from './relations.ts';
 
 interface Reference {
   readonly child: Model;
@@ -19,7 +20,7 @@ interface Refusal {
   readonly hint: string;
 }
 
-/** Adds `cascades` to the shape of each model that has an `onDelete`, and marks the models that those refer to. */
+/** Adds `cascades` and `references` to the shapes, and marks the models that cascades refer to. */
 export function withCascades(
   declared: readonly DeclaredModel[],
   problems: Problems,
@@ -29,9 +30,11 @@ export function withCascades(
   const parents = new Set(all.flat().map(({ parent }) => parent));
   return declared.map((one, position) => {
     const cascades = all[position] ?? [];
+    const references = readReferences(one, problems);
     const shape: RecordShape = {
       ...one.model.shape,
       ...(cascades.length > 0 && { cascades }),
+      ...(references.length > 0 && { references }),
       ...(parents.has(one.model.name) && { isParent: true }),
     };
     return { ...one, model: { ...one.model, shape } };

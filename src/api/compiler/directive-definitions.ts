@@ -36,7 +36,7 @@ directive @caseInsensitive(ignoreAccents: Boolean) on FIELD_DEFINITION
 directive @searchable on FIELD_DEFINITION
 directive @renamed(from: [String!]!) on OBJECT | FIELD_DEFINITION
 directive @hasMany(index: String!) on FIELD_DEFINITION
-directive @belongsTo(field: String!, onDelete: OnDelete) on FIELD_DEFINITION
+directive @belongsTo(field: String!, onDelete: OnDelete, mustExist: Boolean) on FIELD_DEFINITION
 
 scalar DateTime
 scalar Date

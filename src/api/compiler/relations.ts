@@ -1,9 +1,9 @@
 import { print } from 'graphql';
 import { namedTypeOf, printFieldType } from '../../data/models/field-types.ts';
-import type { ModelIndex, Relation } from '../../data/models/model.ts';
+import type { ModelIndex, Reference, Relation } from '../../data/models/model.ts';
 import { typeNames } from '../../data/models/names.ts';
-import type { FieldDeclaration, ObjectDeclaration } from './declarations.ts';
-import { stringArgument, type Directive } from './directives.ts';
+import type { DeclaredModel, FieldDeclaration, ObjectDeclaration } from './declarations.ts';
+import { findDirective, stringArgument, type Directive } from './directives.ts';
 import { suggest, type Problems } from './problems.ts';
 import { namedTypeNode, relationDirectives } from './stored-fields.ts';
 
@@ -31,6 +31,25 @@ export function readRelations(owner: ObjectDeclaration, deps: Deps): readonly Re
     const read = directive.name === 'hasMany' ? readHasMany : readBelongsTo;
     return read({ ...field, owner, directive }, deps) ?? [];
   });
+}
+
+/** Returns the model's relations that have `mustExist`. */
+export function readReferences(
+  { model, declaration }: DeclaredModel,
+  problems: Problems,
+): readonly Reference[] {
+  const references: Reference[] = [];
+  for (const relation of model.relations) {
+    const directives = declaration.fields.get(relation.name)?.directives ?? [];
+    const argument = findDirective(directives, 'belongsTo')?.args.get('mustExist');
+    if (argument?.value !== true || relation.kind !== 'belongsTo') continue;
+    const { field, model: parent } = relation;
+    if (references.some((other) => other.field === field)) {
+      const message = `${model.name}.${relation.name} cannot have mustExist, because another relation on "${field}" has it.`;
+      problems.add(argument.node, message, 'Keep only one.');
+    } else references.push({ field, parent });
+  }
+  return references;
 }
 
 function readBelongsTo(relation: RelationField, { models, problems }: Deps): Relation | undefined {
@@ -62,7 +81,7 @@ function readBelongsTo(relation: RelationField, { models, problems }: Deps): Rel
     problems.add(argument.node, message, 'Change its type to ID, ID! or [ID!]!.');
   } else if (!expected.includes(print(node.type))) {
     const message = `A relation through a field of type ${idType} cannot have the type ${print(node.type)}.`;
-    const hint = `Write ${expected[0] ?? model} to get null for a deleted or hidden record, or ${expected.at(-1) ?? model} to get an error.`;
+    const hint = `Write ${expected[0] ?? model} to get null for a deleted or hidden record, or ${expected.at(-1) ?? model} to ${field.type.kind === 'list' ? 'leave it out' : 'get an error'}.`;
     problems.add(node.type, message, hint);
   } else if (isRequired && !idType.includes('ID!')) {
     const message = `A required relation needs a required ID; ${owner.name}.${field.name} has the type ${idType}.`;

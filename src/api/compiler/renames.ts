@@ -56,6 +56,10 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
     parent: naming.keyspace(cascade.parent),
     index: storedIndexName(model.name, cascade.index, deps),
   }));
+  const references = model.shape.references?.map(({ field, parent }) => ({
+    field: member(field),
+    parent: naming.keyspace(parent),
+  }));
   const named = mapFields(model.shape, (fields, type) =>
     fields.flatMap((field) => withFieldAliases(field, type, deps)),
   );
@@ -66,6 +70,7 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
     ...named,
     name,
     ...(cascades && { cascades }),
+    ...(references && { references }),
     ...(named.partitionBy !== undefined && { partitionBy: member(named.partitionBy) }),
   };
   const former = formerNames(declaration).map((type) => formerModelNames(type, model, deps));

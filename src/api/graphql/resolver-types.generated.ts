@@ -657,6 +657,7 @@ export type MutationCommitTopologyArgs = {
 
 
 export type MutationCompareAndSetArgs = {
+  allowOrphans?: InputMaybe<Scalars['Boolean']['input']>;
   expect: Expectation;
   idempotencyKey?: InputMaybe<Scalars['String']['input']>;
   keepChildren?: InputMaybe<Scalars['Boolean']['input']>;
@@ -851,6 +852,7 @@ export type MutationPutArgs = {
 
 
 export type MutationPutManyArgs = {
+  allowOrphans?: InputMaybe<Scalars['Boolean']['input']>;
   consistency?: InputMaybe<ConsistencyLevel>;
   items: ReadonlyArray<PutItem>;
   keyspace: Scalars['String']['input'];

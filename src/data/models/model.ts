@@ -98,7 +98,11 @@ export interface RecordShape {
   readonly cascades?: readonly Cascade[];
   /** Set if some model's `cascades` refer to this one. */
   readonly isParent?: true;
+  /** From `@belongsTo(mustExist: true)`. Absent if there are none. */
+  readonly references?: readonly Reference[];
 }
+
+export type Reference = Pick<Cascade, 'field' | 'parent'>;
 
 /** The action on the records whose `field` holds the ID of a deleted record. */
 export interface Cascade {
@@ -131,7 +135,7 @@ export type Relation = { readonly aliasOf?: string } &
         readonly name: string;
         readonly model: string;
         readonly field: string;
-        /** From `User!` or `[User!]!`: a missing or hidden record is an error instead of null. */
+        /** From `User!` or `[User!]!`: a missing or hidden record is an error, or is left out of the list. */
         readonly isRequired?: true;
       }
     /** The first field of the other model's `index` holds this record's ID. */

@@ -51,6 +51,12 @@ export interface WriteFlags {
   readonly startsSession?: boolean | undefined;
 }
 
+/** Unlike the other flags, this one comes from a client. */
+export interface OrphanFlags {
+  /** If true, references with `mustExist` are not checked. */
+  readonly allowOrphans?: boolean | undefined;
+}
+
 export type RequestFlag = keyof (KeyReadFlags &
   RetryFlags &
   LookupFlags &

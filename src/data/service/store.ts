@@ -30,12 +30,14 @@ import type {
 } from '../metadata/keyspaces/keyspace.ts';
 import type { LevelName } from '../metadata/levels.ts';
 import type { RecordWrite } from './records/record-write.ts';
+import type { CheckReferences } from './write/reference-check.ts';
 import type { WriteContent } from './transactions/transaction-api.ts';
 import type {
   FeedFlags,
   IndexFlags,
   KeyReadFlags,
   LookupFlags,
+  OrphanFlags,
   RequestFlag,
   ScanFlags,
   ValueFlags,
@@ -96,6 +98,8 @@ export interface ReadHorizon {
 export interface Call extends OperationScope {
   readonly caller: Caller;
   readonly options: ConsistencyOptions;
+  /** Set by the access layer. Without it, a write's references are not checked. */
+  readonly checkReferences?: CheckReferences | undefined;
 }
 
 export interface JoinOptions {
@@ -419,11 +423,11 @@ interface KeyWrites {
   update: Operation<UpdateArguments & WriteFlags, StoreWriteResult>;
   delete: Operation<DeleteArguments & WriteFlags, StoreWriteResult>;
   /** Runs at LINEARIZABLE. */
-  compareAndSet: Operation<CompareAndSetArguments, CompareAndSetResult>;
+  compareAndSet: Operation<CompareAndSetArguments & OrphanFlags, CompareAndSetResult>;
 }
 
 interface Writes extends KeyWrites {
-  putMany: Operation<PutManyArguments & WriteFlags, PutManyResult>;
+  putMany: Operation<PutManyArguments & WriteFlags & OrphanFlags, PutManyResult>;
   deleteMany: Operation<KeysArguments, DeleteManyResult>;
   deleteRange: Operation<DeleteRangeArguments, DeleteRangeResult>;
   /**

@@ -65,10 +65,11 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         ttlSeconds: orUndefined(args.ttlSeconds),
         keepExpiry: orUndefined(args.keepExpiry),
         keepChildren: orUndefined(args.keepChildren),
+        allowOrphans: orUndefined(args.allowOrphans),
         idempotencyKey: orUndefined(args.idempotencyKey),
       }),
     ...transactionMutations,
-    putMany: (call, { keyspace, items }, context, info) => {
+    putMany: (call, { keyspace, items, allowOrphans }, context, info) => {
       const writes = items.map((item) => ({
         key: item.key,
         value: item.value.text,
@@ -82,6 +83,7 @@ export const mutationResolvers: Pick<Resolvers, 'Mutation'> = {
         kind: 'putMany',
         keyspace,
         items: writes,
+        allowOrphans: orUndefined(allowOrphans),
         startsSession: startsSession(call, context, info),
       });
     },

@@ -59,6 +59,7 @@ export function usesModelSafeguards(definitions: Definitions): boolean {
     field.isSearchable ?? field.ignoresAccents ?? limitsItems(field);
   return (
     indexes.some((index) => index.wordFields ?? index.accentInsensitiveFields) ||
+    shapesIn(definitions).some(({ references }) => references) ||
     shapesIn(definitions).some(
       ({ fields, objects, partitionBy }) =>
         partitionBy !== undefined || [fields, ...Object.values(objects)].flat().some(isNewer),

@@ -23,11 +23,10 @@ import {
   type Session,
 } from '../sessions/session.ts';
 import type { KeyReadFlags, WriteFlags } from '../request-flags.ts';
-import type { Caller, Entry, BatchItemResult } from '../store.ts';
+import type { Call, Entry, BatchItemResult } from '../store.ts';
 
 /** The state of a request once its keyspace, level and session are resolved. */
-export interface RequestScope {
-  readonly caller: Caller;
+export interface RequestScope extends Pick<Call, 'caller' | 'checkReferences'> {
   readonly keyspace: Keyspace;
   readonly resolved: ResolvedLevel;
   readonly session: Session;

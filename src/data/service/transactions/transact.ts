@@ -69,6 +69,8 @@ async function runOnSeveralKeys(
     prepareStep(deps, scope.of(key.keyspace), { ...key, finishedDeletions }),
   );
   const steps = prepared instanceof Promise ? await prepared : prepared;
+  const checks = steps.flatMap(({ write }) => write?.references ?? []);
+  if (checks.length > 0) await Promise.all(checks.map((check) => check.load()));
   await intents.enable();
   const retry =
     idempotencyKey === undefined

@@ -48,6 +48,7 @@ export async function startTransactionScope(
   });
   const scopeOf = (keyspace: Keyspace): RequestScope => ({
     ...started,
+    checkReferences: call.checkReferences,
     keyspace,
     resolved: resolveLevel(keyspace, options, { path, times, region: deps.coordinator.region }),
   });

@@ -44,6 +44,7 @@ import { checkExistence, withKeptExpiry } from './evaluate.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
+import { throwIfRefused } from './reference-check.ts';
 import {
   needsState,
   ordinaryRouteOf,
@@ -253,6 +254,7 @@ async function store(
   { via, plan }: Route,
   states: PriorStates,
 ): Promise<AppliedWrite> {
+  throwIfRefused(write.references);
   const { current, majorityCell, found, nowMs } = states;
   const { key, keyspace, retryable } = write;
   const replaced = write.replacesCurrent ? current : undefined;

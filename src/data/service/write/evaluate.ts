@@ -203,10 +203,17 @@ function findObstacle(encounter: Encounter): Step | undefined {
   return (
     checkProtectedPut(encounter) ??
     checkContext(encounter) ??
+    checkReferences(encounter) ??
     keepUnseen(encounter) ??
     checkVersions(encounter) ??
     checkChildren(encounter)
   );
+}
+
+function checkReferences({ write: { references, guard }, before }: Encounter): Refusal | undefined {
+  if (!references?.refusal) return undefined;
+  const isHidden = before.live.length > 0 && guard?.canRead(before) === false;
+  return refuse(references.refusal, { isHidden });
 }
 
 function checkChildren({ write, before }: Encounter): Refusal | undefined {

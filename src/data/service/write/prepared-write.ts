@@ -16,6 +16,7 @@ import { checkKey } from '../../metadata/keyspaces/key-checks.ts';
 import type { RequestScope } from '../request/request-scope.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import { retryable, writeIdOf, type Retryable } from './idempotency.ts';
+import { referenceCheckOf, type ReferenceCheck } from './reference-check.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { listCheckOf, type ListCheck } from '../indexes/overflow-check.ts';
@@ -79,6 +80,7 @@ export interface PreparedWrite {
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
   readonly protection: Protection | undefined;
+  readonly references?: ReferenceCheck | undefined;
   /** Set for a USER's plain value. Each round checks it, because it may complete the value, or know a new index. */
   readonly checkLists?: ListCheck | undefined;
   /** Set once the record's fixed fields have turned out not to decide the guard, or an update found no record. */
@@ -194,6 +196,7 @@ export function prepareWrite(
     record: prepareRecord(keyspace, args, edits),
     protection,
     checkLists: plainCheck,
+    references: referenceCheckOf(scope, { key: placed, plan, value, edits, record: args.record }),
     absentKeys: request.absentKeys,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>

@@ -17,6 +17,11 @@ import { isLocal, nearestMajority } from './write-quorums.ts';
 
 /** Writes one version along its route. A failed expectation is a result, not an error. */
 export function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
+  const run = () => writeAfterCascades(deps, write);
+  return write.references ? write.references.load().then(run) : run();
+}
+
+function writeAfterCascades(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
   if (!mayBeReusableParent(write)) return writeByRoute(deps, write);
   return afterCascades(deps, write.plan, (finishedDeletions) =>
     writeByRoute(deps, withInheritanceCheck({ ...write, finishedDeletions })),

@@ -4,6 +4,7 @@ import { toStore, type Handler } from '../../../data/service/store-layer.ts';
 import type { Caller, Request, ResponseSizeMeter, Store } from '../../../data/service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import { checkLookupAccess } from '../administration.ts';
+import { withReferenceChecks } from './check-references.ts';
 import { createUserStore, notForUsers, type UserStore } from './user-store.ts';
 
 /**
@@ -19,14 +20,14 @@ export function protectStore(deps: AccessDeps): Store {
     <Args extends unknown[], Result>(method: (caller: Caller, ...args: Args) => Promise<Result>) =>
     (caller: Caller, ...args: Args): Promise<Result> =>
       caller.role === 'USER' ? notForUsers() : method(caller, ...args);
-  const transact = withResponseSize((call, request) => storeOf(call.caller).write(call, request));
+  const write: Store['write'] = async (call, request) =>
+    storeOf(call.caller).write(withReferenceChecks(deps, call, request), request);
+  const transact = withResponseSize(write);
   return toStore({
     read: (call, request) => storeOf(call.caller).read(call, request),
     scan: (call, request) => storeOf(call.caller).scan(call, request),
     write: (call, request) =>
-      request.kind === 'transact'
-        ? transact(call, request)
-        : storeOf(call.caller).write(call, request),
+      request.kind === 'transact' ? transact(call, request) : write(call, request),
     resolve: (call, request) => storeOf(call.caller).resolve(call, request),
     joinSessions: (caller, tokens, options) =>
       storeOf(caller).joinSessions(caller, tokens, options),

@@ -108,6 +108,7 @@ export const shapes = {
   putMany: {
     keyspace: string,
     items: listOf(objectOf({ key: string, ...replacement, ...expiry, idempotencyKey: text })),
+    allowOrphans: flag,
     ...call,
   },
   update: { ...keyRef, changes: listOf(edit), ...expiry, ...write },
@@ -121,6 +122,7 @@ export const shapes = {
     value: valueOrDeletion,
     ...expiry,
     keepChildren: flag,
+    allowOrphans: flag,
     session: text,
     timeoutMs: count,
     idempotencyKey: text,

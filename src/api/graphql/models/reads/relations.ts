@@ -79,7 +79,7 @@ function splitByOrigin(parents: readonly ModelRecord[]) {
 }
 
 function belongsTo(target: Model, relation: BelongsTo): ReadRelation {
-  const { field } = relation;
+  const { field, isRequired } = relation;
   const idsOf = ({ values, entry }: ModelRecord) => (field === 'id' ? entry.key : values[field]);
   return async (parents, _args, read) => {
     const keys: unknown[] = [];
@@ -90,12 +90,12 @@ function belongsTo(target: Model, relation: BelongsTo): ReadRelation {
     }
     const records = await loadRecords(target, keys, read);
     let next = 0;
-    const take = (id: unknown) =>
-      records[next++] ?? (relation.isRequired ? missingRecordError(relation, id) : null);
+    const take = () => records[next++] ?? null;
     return parents.map((parent) => {
       const ids = idsOf(parent);
-      if (!Array.isArray(ids)) return take(ids);
-      if (ids.length <= maxBatchSize) return ids.map(take);
+      if (!Array.isArray(ids))
+        return take() ?? (isRequired ? missingRecordError(relation, ids) : null);
+      if (ids.length <= maxBatchSize) return ids.map(take).filter((one) => one ?? !isRequired);
       return badInput(
         `Field "${field}" of ${JSON.stringify(parent.entry.key)} has too many IDs to follow: ${ids.length} (limit ${maxBatchSize}). Use @hasMany, which has pages.`,
         field,
