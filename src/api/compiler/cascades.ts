@@ -7,6 +7,7 @@ import type { DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import type { Problems } from './problems.ts';
 import { readReferences } from './relations.ts';
+import { hasFreshIds } from '../../data/models/protected-fields.ts';
 
 interface Reference {
   readonly child: Model;
@@ -112,7 +113,9 @@ function checkSettings({ child, parent }: Reference): Refusal | undefined {
 function checkIds({ child, parent, action }: Reference): Refusal | undefined {
   const conditionsFor = (operation: Operation) =>
     parent.rules.flatMap(({ allow, when }) => (allow.includes(operation) ? (when ?? 'true') : []));
-  if (parent.shape.isGenerated || conditionsFor('CREATE').every(tiesIdToUser)) return undefined;
+  const { derivedFrom, fields } = parent.shape;
+  if (derivedFrom && fields.some(({ setTo }) => setTo === 'createdBy')) return undefined;
+  if (hasFreshIds(parent.shape) || conditionsFor('CREATE').every(tiesIdToUser)) return undefined;
   if (conditionsFor('DELETE').every((when) => tiesIdToUser(when) || holdsForAllRecords(when)))
     return undefined;
   const operation = action === 'CASCADE' ? 'DELETE' : 'UPDATE';
@@ -120,7 +123,9 @@ function checkIds({ child, parent, action }: Reference): Refusal | undefined {
     return undefined;
   return {
     reason: `a user could create a ${parent.name} with the ID that someone else's ${child.name} refers to, and then delete it`,
-    hint: `Write "id: ID! @generated" in ${parent.name}, or add id == auth.sub to its rules for CREATE.`,
+    hint: derivedFrom
+      ? `Derive the ID of ${parent.name} from a @createdBy field too, or remove "from".`
+      : `Write "id: ID! @generated" in ${parent.name}, or add id == auth.sub to its rules for CREATE.`,
   };
 }
 

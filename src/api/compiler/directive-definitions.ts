@@ -25,7 +25,7 @@ directive @allow(to: [AccessOperation!]!, when: String) repeatable on OBJECT
 directive @default(value: JSON!) on FIELD_DEFINITION
 directive @counter(min: Float, max: Float) on FIELD_DEFINITION
 directive @check(min: JSON, max: JSON, minLength: Int, maxLength: Int, pattern: String, minItems: Int, maxItems: Int, message: String) on FIELD_DEFINITION
-directive @generated on FIELD_DEFINITION
+directive @generated(from: [String!]) on FIELD_DEFINITION
 directive @immutable on FIELD_DEFINITION
 directive @createdBy on FIELD_DEFINITION
 directive @createdAt on FIELD_DEFINITION

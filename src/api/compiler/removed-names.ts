@@ -4,6 +4,7 @@ import { namedTypeOf } from '../../data/models/field-types.ts';
 import type { CompiledSchema, Field, Model } from '../../data/models/model.ts';
 import { typeNameOf } from '../../data/models/names.ts';
 import { pairTypes } from './rename-changes.ts';
+import { constrainsIds } from '../../data/models/protected-fields.ts';
 
 type Earlier = Pick<CompiledSchema, 'models' | 'storedNames' | 'removedNames'>;
 
@@ -15,7 +16,7 @@ export interface Removal {
   readonly type: string;
   readonly field?: string;
   readonly stored: string;
-  /** Set for a model with `partitionBy`, which cannot take over the keyspace that it left. */
+  /** Set for a model with `partitionBy` or derived IDs, which cannot take over the keyspace that it left. */
   readonly isPartitioned?: boolean;
 }
 
@@ -55,7 +56,7 @@ export function findRemovals(earlier: Earlier, models: readonly Model[]): readon
     const [type, keyspace] = [typeNameOf(model), model.name];
     const isNew = !earlier.models.some(({ name }) => name === keyspace);
     const kind = isNew && returnOf('', type, keyspace);
-    const isPartitioned = model.shape.partitionBy !== undefined;
+    const isPartitioned = constrainsIds(model.shape);
     if (kind) removals.push({ kind, keyspace, type, stored: keyspace, isPartitioned });
   }
   for (const { keyspace, type, was, from, to } of typePairs(earlier.models, models)) {

@@ -71,6 +71,7 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
     name,
     ...(cascades && { cascades }),
     ...(references && { references }),
+    ...(named.derivedFrom && { derivedFrom: named.derivedFrom.map((field) => member(field)) }),
     ...(named.partitionBy !== undefined && { partitionBy: member(named.partitionBy) }),
   };
   const former = formerNames(declaration).map((type) => formerModelNames(type, model, deps));

@@ -1,7 +1,7 @@
 import { namedTypeOf } from '../../data/models/field-types.ts';
 import type { Field, RecordShape } from '../../data/models/model.ts';
 import type { Declarations, ObjectDeclaration } from './declarations.ts';
-import { findDirective } from './directives.ts';
+import { readGenerated } from './derived-ids.ts';
 import { schemaLimits } from './limits.ts';
 import { readPartition } from './partitions.ts';
 import type { Problems } from './problems.ts';
@@ -74,9 +74,7 @@ export function shapeOf(
     fields,
     enums: Object.fromEntries(enums),
     objects: Object.fromEntries(objects),
-    ...(findDirective(model.fields.get('id')?.directives ?? [], 'generated') && {
-      isGenerated: true,
-    }),
+    ...readGenerated(model, problems),
     ...readPartition(model, problems),
   };
 }

@@ -28,6 +28,7 @@ import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
 import { hasOlderGateway } from '../../data/metadata/keyspaces/older-gateways.ts';
+import { hasFreshIds } from '../../data/models/protected-fields.ts';
 
 export interface RepairSettings {
   /** Interval between anti-entropy passes over a keyspace, cluster-wide. 0 disables them. */
@@ -87,7 +88,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     const markChosen = (key: string) => markLate(deps, cluster.placeKey(keyspace, key));
     return {
       ...view,
-      ...(keyspace.model?.isGenerated && { extraGraceMs: maxCreationAgeMs }),
+      ...(hasFreshIds(keyspace.model) && { extraGraceMs: maxCreationAgeMs }),
       ...(view.regionLayouts && marksChosenVersions(keyspace) && { markChosen }),
     };
   };

@@ -92,6 +92,8 @@ export interface RecordShape {
   readonly impliesDefaults?: true;
   /** From `@generated`: a USER cannot choose a record's ID. */
   readonly isGenerated?: true;
+  /** From `@generated(from:)`: the stored names of the fields whose `derivedId` is each record's ID. */
+  readonly derivedFrom?: readonly string[];
   /** From `@model(partitionBy:)`: the stored name of the field whose `partitionPrefix` starts each record's ID. */
   readonly partitionBy?: string;
   /** From `@belongsTo(onDelete:)`. Absent if there are none. */

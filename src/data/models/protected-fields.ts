@@ -27,6 +27,24 @@ export const fixedFieldsOf = memoize(({ fields }: RecordShape): readonly string[
   ),
 );
 
+/** Returns whether each creation gets an ID that no record has had. A derived ID can be used again. */
+export function hasFreshIds(shape: RecordShape | undefined): boolean {
+  return shape?.isGenerated === true && !shape.derivedFrom;
+}
+
+/** Returns whether a record's ID depends on its fields, so that a keyspace with other keys cannot hold the model. */
+export function constrainsIds({ partitionBy, derivedFrom }: RecordShape): boolean {
+  return (partitionBy ?? derivedFrom) !== undefined;
+}
+
+/**
+ * Returns whether an upsert can be stored without knowing if its record exists. A parent must see its tombstone, and
+ * the changes that outlive a deletion could cross a bound.
+ */
+export function mergesUpserts({ derivedFrom, isParent, fields }: RecordShape): boolean {
+  return derivedFrom !== undefined && !isParent && !fields.some(isBounded);
+}
+
 /** Returns the fields with `@createdAt` or `@updatedAt`. */
 export const timeFieldsOf = memoize(({ fields }: RecordShape): readonly string[] =>
   fields.flatMap(({ name, setTo }) => (setTo === 'createdAt' || setTo === 'updatedAt' ? name : [])),

@@ -2,7 +2,7 @@
  * A cascade is prepared once a majority holds every acknowledged change of its reference, and every creation of a
  * parent. Consensus ensures that for new writes, and `RecordPreparer` for earlier ones. See docs/internals/cascades.md.
  */
-import { isProtected } from '../../models/protected-fields.ts';
+import { hasFreshIds, isProtected } from '../../models/protected-fields.ts';
 import type { KeyspaceSettings } from './keyspace.ts';
 import { levels } from '../levels.ts';
 
@@ -38,7 +38,7 @@ export function preparedCascadesAfter(
 
 function referencesOf({ model }: Settings): readonly string[] {
   const fields = model?.cascades?.map(({ field }) => field) ?? [];
-  return model?.isParent && !model.isGenerated ? [...fields, asParent] : fields;
+  return model?.isParent && !hasFreshIds(model) ? [...fields, asParent] : fields;
 }
 
 /** Returns the references that no gateway of any version changes on a minority of the replicas. */

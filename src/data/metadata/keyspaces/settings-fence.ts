@@ -58,6 +58,7 @@ export function usesModelSafeguards(definitions: Definitions): boolean {
   const isNewer = (field: Field) =>
     field.isSearchable ?? field.ignoresAccents ?? limitsItems(field);
   return (
+    shapesIn(definitions).some(({ derivedFrom }) => derivedFrom) ||
     indexes.some((index) => index.wordFields ?? index.accentInsensitiveFields) ||
     shapesIn(definitions).some(({ references }) => references) ||
     shapesIn(definitions).some(

@@ -14,6 +14,7 @@ import { LogTails, type LogBatch } from './log-tails.ts';
 import { findDeleted, type CascadeDeps } from './reads.ts';
 import { isDeleted, overridesMove, parentsOf } from './verdicts.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
+import { hasFreshIds } from '../../models/protected-fields.ts';
 
 export interface FollowerDeps extends CascadeDeps {
   readonly records: CascadeRecords;
@@ -206,7 +207,7 @@ export class CascadeFollower {
   /** Pushes and backups of releases below level 12 lack the mark. Those releases ignore it, so they can still return. */
   async #markParents(links: readonly Link[]): Promise<void> {
     const parents = new Set(links.map(({ parent }) => parent));
-    const unmarked = [...parents].filter(({ model }) => !model?.isParent && !model?.isGenerated);
+    const unmarked = [...parents].filter(({ model }) => !model?.isParent && !hasFreshIds(model));
     await forEachLimited(unmarked, maxConcurrentLinks, (one) =>
       this.#deps.directory.markParent(one),
     );

@@ -1,6 +1,7 @@
 /** Decides what a push must wait for before a new `onDelete` applies. See docs/internals/cascades.md. */
 import { linksOf, unlinkedReferences } from '../../metadata/keyspaces/link.ts';
 import type { KeyspaceTarget } from './model-state.ts';
+import { hasFreshIds } from '../../models/protected-fields.ts';
 
 /** Returns true if a gateway with the earlier settings would change a new reference without consensus. */
 export function addsMovableReference({ existing, settings }: KeyspaceTarget): boolean {
@@ -18,7 +19,7 @@ export function becomesParent(
   { name, existing, settings: { model } }: KeyspaceTarget,
   targets: readonly KeyspaceTarget[],
 ): boolean {
-  if (!existing || !model?.isParent || model.isGenerated) return false;
+  if (!existing || !model?.isParent || hasFreshIds(model)) return false;
   const links = linksOf(targets.flatMap((target) => target.existing ?? []));
   return !links.some(({ parent }) => parent.name === name);
 }

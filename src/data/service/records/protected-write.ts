@@ -7,7 +7,7 @@ import { objectText } from '../../../base/json/tree.ts';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import { declaredRecord, declaredValue } from '../../models/declared-members.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
-import { isBounded } from '../../models/protected-fields.ts';
+import { hasFreshIds, isBounded } from '../../models/protected-fields.ts';
 import { invalidFieldsError } from '../../models/validation/field-errors.ts';
 import { misfitError } from '../../models/validation/misfit.ts';
 import type { Claims } from '../../rules/rule.ts';
@@ -67,6 +67,16 @@ export function completeRecord(
   return objectText(members);
 }
 
+/** Returns a new record with every field that its ID can depend on, which no time is. */
+export function withAuthor({ fields }: RecordShape, record: string, { sub }: Author): string {
+  const authors = fields.filter(({ setTo }) => setTo === 'createdBy');
+  if (authors.length === 0 || sub === undefined) return record;
+  const members = membersOf(record);
+  for (const { name } of authors)
+    if (!isSet(members.get(name))) members.set(name, JSON.stringify(sub));
+  return objectText(members);
+}
+
 /** A put cannot contain the members of removed fields, so an immutable value that it repeats inherits them. */
 export function keepImmutableValues(shape: RecordShape, record: string, before: string): string {
   if (declaredRecord(shape, before) === before) return record;
@@ -97,27 +107,31 @@ export function checkCreation(
   { isUser, sub }: Author,
 ): StoreError | undefined {
   if (!isUser) return checkAuthorGiven(shape, value, key);
-  const { name: model, fields, isGenerated } = shape;
-  const forbid = (field: string, reason: string): StoreError =>
-    new StoreError('FORBIDDEN', `Cannot create a ${model}: ${reason}`, {
-      keyspace: model,
-      key,
-      operation: 'write',
-      field,
-    });
-  if (isGenerated && isKeyChosen)
-    return forbid('id', `its ID is @generated. Call create${model} without "id".`);
-  const members = membersOf(value);
-  for (const { name, setTo, isRequired } of fields) {
+  if (hasFreshIds(shape) && isKeyChosen)
+    return forbid(shape, key, 'id', `its ID is @generated. Call create${shape.name} without "id".`);
+  const forged = checkGivenStamps(shape, key, membersOf(value));
+  if (forged ?? sub !== undefined) return forged;
+  const name = shape.fields.find((one) => one.setTo === 'createdBy' && one.isRequired)?.name;
+  if (name === undefined) return undefined;
+  const reason = `"${name}" records its author, and a visitor has no name. Sign in first.`;
+  return forbid(shape, key, name, reason);
+}
+
+/** Returns FORBIDDEN if a USER's members include one that the gateway sets. */
+export function checkGivenStamps(
+  shape: RecordShape,
+  key: string,
+  members: ReadonlyMap<string, string>,
+): StoreError | undefined {
+  for (const { name, setTo } of shape.fields)
     if (setTo && isSet(members.get(name)))
-      return forbid(name, `the gateway sets "${name}" (@${setTo}). Leave it out.`);
-    if (setTo === 'createdBy' && isRequired && sub === undefined)
-      return forbid(
-        name,
-        `"${name}" records its author, and a visitor has no name. Sign in first.`,
-      );
-  }
+      return forbid(shape, key, name, `the gateway sets "${name}" (@${setTo}). Leave it out.`);
   return undefined;
+}
+
+function forbid({ name }: RecordShape, key: string, field: string, reason: string): StoreError {
+  const details = { keyspace: name, key, operation: 'write', field };
+  return new StoreError('FORBIDDEN', `Cannot create a ${name}: ${reason}`, details);
 }
 
 function checkAuthorGiven(shape: RecordShape, value: string, key: string): StoreError | undefined {

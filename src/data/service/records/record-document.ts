@@ -5,7 +5,7 @@ import { namesIn } from '../../../base/json/pointer.ts';
 import { declaredRecord } from '../../models/declared-members.ts';
 import type { Field, RecordShape } from '../../models/model.ts';
 import { fixedFieldsOf, timeFieldsOf } from '../../models/protected-fields.ts';
-import { findRecordMisfit } from '../../models/validation/check-record.ts';
+import { checkRecord, findRecordMisfit } from '../../models/validation/check-record.ts';
 import { checkItems, countItems } from '../../models/validation/field-checker.ts';
 import {
   checkBounds,
@@ -24,6 +24,8 @@ import { nearsRange, scalarTypesIn } from './counter-range.ts';
 import { existsError, notFoundError, recordName, type RecordRef } from './record-errors.ts';
 import type { RecordWrite } from './record-write.ts';
 import { countedText, withStoredElements } from './removed-members.ts';
+import { type Upsert } from './upsert.ts';
+import { memoize } from '../../../base/runtime/memoize.ts';
 
 interface RecordChange {
   readonly ref: RecordRef;
@@ -31,15 +33,18 @@ interface RecordChange {
   readonly action: RecordWrite['action'] | undefined;
   /** Undefined for a put or a deletion. */
   readonly edits: readonly Edit[] | undefined;
+  readonly upsert?: Upsert | undefined;
 }
 
 /** Returns the checks that a write to a model's keyspace must pass on the document that it changes. */
 export function recordSchema(change: RecordChange): DocumentSchema {
-  const { ref, shape, action } = change;
+  const { ref, shape, action, upsert } = change;
   return {
     fixedFields: fixedFieldsOf(shape),
+    ...(shape.derivedFrom && { renewable: renewablePathsOf(shape) }),
+    upsert,
     deletesRecord: action === 'delete',
-    startsRecord: action === 'create' && !shape.isGenerated,
+    startsRecord: (action === 'create' || action === 'upsert') && !shape.isGenerated,
     timeFields: timeFieldsOf(shape),
     typeAt: scalarTypesIn(shape),
     checkBefore(before, isRetry) {
@@ -47,7 +52,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
       if (isRetry && action !== 'update') return;
       const exists = before !== null;
       if (action === 'create' && exists) throw existsError(ref);
-      if (action !== undefined && action !== 'create' && !exists) throw notFoundError(ref);
+      if ((action === 'update' || action === 'delete') && !exists) throw notFoundError(ref);
     },
     completeEdits: (before, edits) => [
       ...defaultsFor(shape, before, edits),
@@ -55,11 +60,16 @@ export function recordSchema(change: RecordChange): DocumentSchema {
     ],
     countedText: (value, limit) => countedText(shape, value, limit),
     checkResult(before, after) {
-      if (before === null) checkCreated(change, after);
+      if (before === null && upsert) checkRecord(shape, after, ref.key);
+      else if (before === null) checkCreated(change, after);
       else checkChanged(change, declaredMembers(shape, before), declaredMembers(shape, after));
     },
   };
 }
+
+const renewablePathsOf = memoize(({ fields }: RecordShape) => ({
+  objects: fields.flatMap(({ name, type }) => (type.kind === 'object' ? `/${name}` : [])),
+}));
 
 function membersOf(json: string | null): Members {
   const value: unknown = JSON.parse(json ?? '{}');

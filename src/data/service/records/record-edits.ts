@@ -8,6 +8,7 @@ import type { Entry } from '../store.ts';
 import { countedText } from './removed-members.ts';
 import { resultOf } from '../../../base/runtime/pauses.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
+import { type Upsert } from './upsert.ts';
 
 /**
  * The edits of a typed update in a keyspace that stores plain values. A consensus round turns them into a value. Such a
@@ -21,20 +22,28 @@ export interface PlainEdits {
 /** The document exists only while the edits are applied, so any dot will do. */
 const scratch = { dot: { actor: 'scratch', counter: 1 }, hasRecord: () => false };
 
-/** Returns the value of an existing record after the edits. Throws BAD_USER_INPUT. */
-export function editRecord(before: Entry, { edits, maxValueBytes }: PlainEdits): string {
-  const previous = (currentVersion(before) ?? before.live[0])?.value ?? '{}';
-  const value = resultOf({
-    chars: previous.length + editChars(edits),
-    inputs: [editText, previous, edits],
-    steps: () => editText(previous, edits),
-  });
+/** Returns the value of a record after the edits. Only an upsert's can be absent. Throws BAD_USER_INPUT or FORBIDDEN. */
+export function editRecord(
+  before: Entry,
+  { edits, maxValueBytes }: PlainEdits,
+  upsert: Upsert | undefined,
+): string {
+  const previous = (currentVersion(before) ?? before.live[0])?.value ?? null;
+  const value = editedText(previous ?? '{}', upsert?.editsFor(previous) ?? edits);
   const { model } = before.keyspace;
   checkValue(
     { ...before.keyspace, maxValueBytes },
     model ? countedText(model, value, maxValueBytes) : value,
   );
   return value;
+}
+
+export function editedText(previous: string, edits: readonly Edit[]): string {
+  return resultOf({
+    chars: previous.length + editChars(edits),
+    inputs: [editText, previous, edits],
+    steps: () => editText(previous, edits),
+  });
 }
 
 function* editText(previous: string, edits: readonly Edit[]): Steps<string> {

@@ -2,8 +2,8 @@ import { badInput } from '../../../base/errors.ts';
 import type { Edit } from '../../../replication/merging/edit.ts';
 import { withDistinctSet, withDistinctSets } from '../../models/distinct-sets.ts';
 import type { RecordShape } from '../../models/model.ts';
-import { checkPartition } from '../../models/partition.ts';
-import { isProtected } from '../../models/protected-fields.ts';
+import { checkId } from '../../models/derived-id.ts';
+import { mergesUpserts, isProtected } from '../../models/protected-fields.ts';
 import { checkEdits } from '../../models/validation/check-edits.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
@@ -18,13 +18,14 @@ import {
   type Credentials,
 } from './protected-write.ts';
 import { roundEdit, roundRecord } from './rounded-numbers.ts';
+import { prepareUpsert, type Upsert } from './upsert.ts';
 
 /**
- * Makes a write a typed mutation. A creation then requires an absent key, and the other actions an existing one. The
- * write's context, if any, must be current.
+ * Makes a write a typed mutation. A creation then requires an absent key, and an update or a deletion an existing
+ * one. The write's context, if any, must be current.
  */
 export interface RecordWrite {
-  readonly action: 'create' | 'update' | 'delete';
+  readonly action: 'create' | 'update' | 'upsert' | 'delete';
   /** Used instead of `Keyspace.model`, which may be cached from before the push that the request relies on. */
   readonly shape: RecordShape;
   /** True if the gateway generated the key, so that no other writer can be creating it. */
@@ -41,6 +42,9 @@ interface RecordArguments {
   readonly key: string;
   readonly record?: RecordWrite | undefined;
   readonly context?: string | undefined;
+  readonly ttlSeconds?: number | undefined;
+  /** Set if the rules need the stored record. */
+  readonly guard?: object | undefined;
 }
 
 export function shapeOf(keyspace: Keyspace, { record }: RecordArguments): RecordShape | undefined {
@@ -66,13 +70,32 @@ interface Content {
 export function prepareContent(
   { keyspace, caller }: { readonly keyspace: Keyspace; readonly caller: Credentials },
   args: RecordArguments,
-  { nowMs, ...given }: Content & { readonly nowMs: number },
-): Content & { readonly protection?: Protection } {
+  given: Content & { readonly nowMs: number },
+): Content & { readonly protection?: Protection; readonly upsert?: Upsert } {
   const shape = shapeOf(keyspace, args);
   if (!shape) return given;
+  const author = authorOf(caller);
+  const { edits, nowMs } = given;
+  if (args.record?.action !== 'upsert' || !edits)
+    return prepareChange(keyspace, { shape, author }, args, given);
+  const { key, guard } = args;
+  checkEdits(shape, edits, key);
+  const keyspaceShape = keyspace.model ?? shape;
+  // A guard may allow an update and no creation, and the write must then not undo a deletion.
+  const renews =
+    !guard && policies[keyspace.conflicts].merges && [shape, keyspaceShape].every(mergesUpserts);
+  const upsert = prepareUpsert({ shape, keyspaceShape, key, edits, author, nowMs, renews });
+  return { value: null, edits, upsert };
+}
+
+function prepareChange(
+  keyspace: Keyspace,
+  { shape, author }: Protection,
+  args: RecordArguments,
+  { nowMs, ...given }: Content & { readonly nowMs: number },
+): Content & { readonly protection?: Protection } {
   const { key, record } = args;
   const { value, edits } = given;
-  const author = authorOf(caller);
   // While a push is published, either shape can be the newer one.
   for (const each of new Set([shape, keyspace.model ?? shape]))
     checkProtection({ shape: each, author }, args, given);
@@ -83,7 +106,7 @@ export function prepareContent(
   checkContext(keyspace, shape, args);
   const content = record ? { value: whole, edits } : normalize(keyspace, shape, given);
   // A generic put that leaves out its author is checked once it is known to create the record.
-  const misplaced = content.value && checkPartition(keyspace.model ?? shape, key, content.value);
+  const misplaced = content.value && checkId(keyspace.model ?? shape, key, content.value);
   if (misplaced) throw misplaced;
   if (!isProtected(shape)) return content;
   return {
@@ -132,6 +155,11 @@ export function createsGenerated(record: RecordWrite | undefined): boolean {
 }
 
 /** An update inherits the record's expiry, unless the model's default restarts it with every write. */
-export function keepsExpiry(keyspace: Keyspace, record: RecordWrite | undefined): boolean {
-  return record?.action === 'update' && keyspace.defaultTtlSeconds === undefined;
+export function keepsExpiry(
+  keyspace: Keyspace,
+  { record, ttlSeconds }: Omit<RecordArguments, 'key'>,
+): boolean {
+  const isChange =
+    record?.action === 'update' || (record?.action === 'upsert' && ttlSeconds === undefined);
+  return isChange && keyspace.defaultTtlSeconds === undefined;
 }

@@ -18,6 +18,7 @@ import { mirroredKeyspaces } from '../../metadata/keyspaces/mirrored-keyspaces.t
 import { mayHaveModel } from '../../metadata/keyspaces/model-guards.ts';
 import type { Entry } from '../store.ts';
 import type { PreparedWrite } from './prepared-write.ts';
+import { hasFreshIds } from '../../models/protected-fields.ts';
 
 type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection' | 'isUndecided'>;
 
@@ -35,9 +36,9 @@ function referencesOf({ keyspace, record }: Write): readonly string[] {
   return cascades.map(({ field }) => field);
 }
 
-/** A `@generated` ID always names the same record, which may have its remaining children back. */
+/** A fresh ID always names the same record, which may have its remaining children back. */
 function isReusable(shape: RecordShape | undefined): boolean {
-  return shape?.isParent === true && !shape.isGenerated;
+  return shape?.isParent === true && !hasFreshIds(shape);
 }
 
 function isReusableParent({ keyspace, record }: Write): boolean {
@@ -47,7 +48,7 @@ function isReusableParent({ keyspace, record }: Write): boolean {
 /** Returns true if the write is to a reusable parent, or a push could make it one. */
 export function mayBeReusableParent(write: Write): boolean {
   const { keyspace } = write;
-  return isReusableParent(write) || (mayHaveModel(keyspace) && !keyspace.model?.isGenerated);
+  return isReusableParent(write) || (mayHaveModel(keyspace) && !hasFreshIds(keyspace.model));
 }
 
 function takesPartInCascades(write: Write): boolean {
@@ -68,7 +69,11 @@ export function mayRaceWithCascade(write: Write): boolean {
   const edits = change.merging?.edits ?? 'PUT';
   if (edits === 'PUT') return !record && change.value !== null;
   if (isUndecided && mayCreateByEdits(write)) return true;
-  const references = referencesOf(write);
+  if (record?.action === 'upsert' && isReusableParent(write)) return true;
+  // An upsert repeats the references that its ID is derived from.
+  const references = referencesOf(write).filter(
+    (name) => !record?.shape.derivedFrom?.includes(name),
+  );
   return edits.some(({ path }) => path === '' || references.includes(namesIn(path)[0] ?? ''));
 }
 
@@ -150,7 +155,7 @@ function checkOutdatedWrite(write: PreparedWrite, cell: Cell): StoreError | unde
 function checkDeletions(write: PreparedWrite, cell: Cell, parent?: Entry): StoreError | undefined {
   const { change, keepChildren, finishedDeletions } = write;
   const isDeletion = change.value === null && !Array.isArray(change.merging?.edits);
-  if (isDeletion || keepChildren) return undefined;
+  if ((isDeletion && !write.record?.upsert) || keepChildren) return undefined;
   const deletions = unreplacedVersions(cell).flatMap(({ value, writeId }) =>
     value === null && !finishedDeletions?.includes(writeId) ? writeId : [],
   );

@@ -28,7 +28,7 @@ import { testsValue } from '../../../replication/merging/edit.ts';
 import { latestExpiry } from '../../../replication/merging/lifetime.ts';
 import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
 import { declaredRecord } from '../../models/declared-members.ts';
-import { checkPartition } from '../../models/partition.ts';
+import { checkId } from '../../models/derived-id.ts';
 import { checkRecord } from '../../models/validation/check-record.ts';
 import type { Draft } from '../../../replication/paxos/proposer.ts';
 import { isInConflict, toEntry } from '../entry.ts';
@@ -39,7 +39,7 @@ import {
   completeRecord,
   keepImmutableValues,
 } from '../records/protected-write.ts';
-import { editRecord } from '../records/record-edits.ts';
+import { editedText, editRecord } from '../records/record-edits.ts';
 import {
   changedError,
   existsError,
@@ -165,7 +165,8 @@ function withVisibleRegister(state: Cell): Cell {
 /** Returns the change with the value that depends on the stored record, if there is one. */
 function completeChange(write: PreparedWrite, entry: Entry, { nowMs }: Time): Change {
   const { change, record, protection } = write;
-  if (record?.plainEdits) return { ...change, value: editRecord(entry, record.plainEdits) };
+  if (record?.plainEdits)
+    return { ...change, value: editRecord(entry, record.plainEdits, record.upsert) };
   if (!protection || record || change.value === null) return change;
   const { shape, author } = protection;
   const before = entry.live[0]?.value ?? undefined;
@@ -244,6 +245,7 @@ export function checkExistence(write: PreparedWrite, before: Entry): Refusal | u
   if (!record) return undefined;
   const exists = before.live.length > 0;
   const isHidden = exists && guard !== undefined && !guard.canRead(before);
+  if (record.action === 'upsert') return checkUpsert(write, before, isHidden);
   // Every record counts as hidden until its rule's lookups are read, so this error is frequent.
   if (record.action !== 'create')
     return exists && !isHidden
@@ -254,6 +256,25 @@ export function checkExistence(write: PreparedWrite, before: Entry): Refusal | u
   if (guard && !guard.canWrite({ ...before, cell: emptyCell, live: [] }, change.value))
     return refuse(guard.denial());
   return refuse(existsError(refOf(before)), { isHidden });
+}
+
+/** A user who could not create the record gets the same refusal whether it is absent or hidden. */
+function checkUpsert(
+  { record, guard }: PreparedWrite,
+  before: Entry,
+  isHidden: boolean,
+): Refusal | undefined {
+  const upsert = record?.upsert;
+  if (before.live.length > 0 && !isHidden) return undefined;
+  if (upsert?.mayCreate === false) {
+    const advice =
+      'Its ID is @generated, so an upsert cannot create it. Check the ID, or use the create mutation.';
+    return refuse(notFoundError(refOf(before), advice));
+  }
+  if (!guard) return undefined;
+  const absent = { ...before, cell: emptyCell, live: [] };
+  const mayCreate = !upsert || guard.canWrite(absent, editedText('{}', upsert.creation()));
+  return mayCreate && !isHidden ? undefined : refuse(guard.denial());
 }
 
 function refOf({ keyspace, key }: Entry): RecordRef {
@@ -271,24 +292,30 @@ function wouldTestHiddenValue(guard: WriteGuard, { write, change, before }: Enco
 /** Returns `stale` if a deletion is allowed, but would leave something that the rules do not allow. */
 function findDenial(
   guard: WriteGuard,
-  { change, before }: Encounter,
+  { write, change, before }: Encounter,
   draft: () => Draft,
 ): 'forbidden' | 'stale' | undefined {
   const isDeletion = change.value === null && !hasEdits(change);
   if (isDeletion && !guard.canWrite(before, null)) return 'forbidden';
-  const newValue = mergesDocuments(change) ? mergedValue(guard, before, draft) : change.value;
+  const newValue = mergesDocuments(change)
+    ? mergedValue(guard, { write, before }, draft)
+    : change.value;
   if (!guard.canWrite(before, newValue)) return isDeletion ? 'stale' : 'forbidden';
   // A deletion in a MERGE keyspace leaves the parts that its writer has not seen. If those lack the owner, for example,
   // no user could ever use the key again.
   return isDeletion && newValue !== null && !guard.canReplace(newValue) ? 'stale' : undefined;
 }
 
-function mergedValue(guard: WriteGuard, before: Entry, draft: () => Draft): string | null {
+function mergedValue(
+  guard: WriteGuard,
+  { write, before }: Pick<Encounter, 'write' | 'before'>,
+  draft: () => Draft,
+): string | null {
   try {
     return draft().version.value;
   } catch (error) {
-    // The error describes the document, or says that there is none.
-    if (!(error instanceof StoreError)) throw error;
+    // The error describes the document, or says that there is none. An upsert has passed `checkUpsert`.
+    if (!(error instanceof StoreError) || write.record?.upsert) throw error;
     const isRevealing =
       before.live.length > 0 || error.code === 'NOT_FOUND' || 'fields' in error.details;
     throw isRevealing && !guard.canRead(before) ? guard.denial() : error;
@@ -304,7 +331,7 @@ function checkProtectedPut({ write, change, before }: Encounter): Refusal | unde
   const error = stored
     ? checkReplacement(shape, { key, before: stored, value: change.value })
     : (checkCreation(shape, { key, value: given.value, isKeyChosen: true }, author) ??
-      checkPartition(shape, key, change.value));
+      checkId(shape, key, change.value));
   if (error) return refuse(error);
   // The other fields have passed already, and their patterns can be costly.
   const stamps = {
@@ -369,7 +396,7 @@ function checkVersions({ write, before, unseen }: Encounter): Refusal | undefine
   const { record, hasContext } = write;
   if (!record) return undefined;
   if (hasContext) return unseen.length > 0 ? refuse(changedError(refOf(before))) : undefined;
-  const hidesConflict = record.action === 'update' && isInConflict(before);
+  const hidesConflict = ['update', 'upsert'].includes(record.action) && isInConflict(before);
   return hidesConflict ? refuse(inConflictError(refOf(before))) : undefined;
 }
 

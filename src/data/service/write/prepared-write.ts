@@ -45,6 +45,7 @@ import type {
   WriteGuard,
   WriteOptions,
 } from '../store.ts';
+import { type Upsert } from '../records/upsert.ts';
 
 /** A write that takes longer checks its model again. A push that adds `onDelete` waits for the faster ones. */
 export const slowWriteMs = 1_000;
@@ -96,6 +97,8 @@ export interface PreparedWrite {
 interface PreparedRecord extends RecordWrite {
   /** If set, `change.value` is null until a round has computed it. */
   readonly plainEdits: PlainEdits | undefined;
+  /** Set for an upsert, unless it replaces a LAST_WRITE_WINS record. */
+  readonly upsert: Upsert | undefined;
 }
 
 export interface AppliedWrite {
@@ -147,7 +150,7 @@ export function prepareWrite(
   const key = checkKey(args.key);
   const nowMs = coordinator.clock.nowMs();
   const content = { value: request.value, edits: request.edits, nowMs };
-  const { value, edits, protection } = prepareContent(scope, args, content);
+  const { value, edits, protection, upsert } = prepareContent(scope, args, content);
   const { level, name } = resolved;
   const requestedPlan = args.sloppy === true ? sloppyPlan(deps, keyspace, resolved) : resolved.plan;
   // Reads never see hints, so an unlisted key must reach a quorum of primaries even if the write is sloppy.
@@ -157,7 +160,7 @@ export function prepareWrite(
   const seen = verifyContext(signer, { keyspace, key }, args.context);
   const placed = cluster.placeClientKey(keyspace, key);
   const { checkLists, ...checkedFor } = listCheckOf(scope, placed);
-  const merging = mergingChangeOf(coordinator, keyspace, { args, seen, edits, checkLists });
+  const merging = mergingChangeOf(coordinator, keyspace, { args, seen, edits, upsert, checkLists });
   const plainCheck = merging ? undefined : checkLists;
   checkIfComplete(plainCheck, args, { value, protection });
   const isDeletion = value === null && !edits;
@@ -193,7 +196,7 @@ export function prepareWrite(
     isStrict: !readsFirst && isStrict(keyspace, args),
     replacesCurrent: readsFirst,
     guard: args.guard,
-    record: prepareRecord(keyspace, args, edits),
+    record: prepareRecord(keyspace, args, edits, upsert),
     protection,
     checkLists: plainCheck,
     references: referenceCheckOf(scope, { key: placed, plan, value, edits, record: args.record }),
@@ -217,11 +220,12 @@ function prepareRecord(
   keyspace: Keyspace,
   args: KeyRef & WriteOptions,
   edits: readonly Edit[] | undefined,
+  upsert: Upsert | undefined,
 ): PreparedRecord | undefined {
   if (!args.record) return undefined;
   const isPlain = edits && !policies[keyspace.conflicts].merges;
   const plainEdits = isPlain ? { edits, maxValueBytes: sizeLimitOf(keyspace, args) } : undefined;
-  return { ...args.record, plainEdits };
+  return { ...args.record, plainEdits, upsert };
 }
 
 function sizeLimitOf({ maxValueBytes }: Keyspace, { maxDocumentBytes }: WriteOptions): number {
@@ -233,7 +237,7 @@ function keepExpiryOf(
   args: WriteOptions,
   isDeletion: boolean,
 ): true | undefined {
-  const keeps = args.keepExpiry === true || keepsExpiry(keyspace, args.record);
+  const keeps = args.keepExpiry === true || keepsExpiry(keyspace, args);
   return keeps && !isDeletion ? true : undefined;
 }
 
@@ -291,11 +295,13 @@ function mergingChangeOf(
     args,
     seen,
     edits,
+    upsert,
     checkLists,
   }: {
     args: KeyRef & WriteOptions;
     seen: Seen & { fingerprints?: DocumentFingerprints };
     edits: readonly Edit[] | undefined;
+    upsert: Upsert | undefined;
     checkLists: ListCheck | undefined;
   },
 ): MergingChange | undefined {
@@ -307,7 +313,7 @@ function mergingChangeOf(
   const action =
     args.record?.action ?? (shape && edits && isProtected(shape) ? 'update' : undefined);
   return {
-    ...(shape && { schema: recordSchema({ ref, shape, action, edits }) }),
+    ...(shape && { schema: recordSchema({ ref, shape, action, edits, upsert }) }),
     checkLists,
     onPlain: () => metrics.writePaths.inc({ path: 'plain_document' }),
     edits: edits ?? 'PUT',

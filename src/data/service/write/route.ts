@@ -27,6 +27,8 @@ export interface Route {
 export type RaiseReason =
   /** It creates a record under an ID that another writer could choose too. */
   | 'chosenId'
+  /** It is an upsert that must know whether its record exists. */
+  | 'upsert'
   /** It checks a record's context, or edits a record that is stored as a plain value. */
   | 'record'
   /** It creates a record with immutable fields whose ID is not `@generated`, or its author is a visitor. */
@@ -115,15 +117,22 @@ export function ordinaryRouteOf(write: RoutedWrite): Route {
 }
 
 function reasonToRaise(write: RoutedWrite): RaiseReason | undefined {
-  const { keyspace, record, guard, hasContext } = write;
+  const { keyspace, record, guard } = write;
   if (record?.action === 'create' && !record.isKeyGenerated) return 'chosenId';
-  const { consensus, merges } = policies[keyspace.conflicts];
   // Without consensus, a guard only hides the record from a typed mutation's existence check.
-  if (!consensus) return undefined;
-  const isChange = record !== undefined && record.action !== 'create';
-  if (isChange && (hasContext || (record.action === 'update' && !merges))) return 'record';
-  const reason = reasonOfContent(write) ?? (mayRaceWithCascade(write) ? 'cascade' : undefined);
+  if (!policies[keyspace.conflicts].consensus) return undefined;
+  const reason =
+    reasonOfAction(write) ??
+    reasonOfContent(write) ??
+    (mayRaceWithCascade(write) ? 'cascade' : undefined);
   return reason ?? (guard && !triesFixedFields(write) ? 'rules' : undefined);
+}
+
+function reasonOfAction({ keyspace, record, hasContext }: RoutedWrite): RaiseReason | undefined {
+  if (!record || record.action === 'create') return undefined;
+  if (record.upsert) return record.upsert.renews ? undefined : 'upsert';
+  const editsPlainValue = record.action === 'update' && !policies[keyspace.conflicts].merges;
+  return hasContext || editsPlainValue ? 'record' : undefined;
 }
 
 function reasonOfContent(write: RoutedWrite): RaiseReason | undefined {
@@ -155,7 +164,7 @@ export function isProtectedPut({ protection, record, change }: RoutedWrite): boo
 export function triesFixedFields(write: RoutedWrite): boolean {
   const { keyspace, guard, record, plan, hasContext, isUndecided } = write;
   if (!guard || !keyspace.fixedFields || !policies[keyspace.conflicts].merges) return false;
-  if (hasContext || isUndecided || plan.sloppy) return false;
+  if (hasContext || isUndecided || plan.sloppy || record?.upsert) return false;
   return record?.action !== 'create' || createsGenerated(record);
 }
 

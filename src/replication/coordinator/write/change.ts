@@ -24,6 +24,12 @@ export interface DocumentSchema {
   readonly deletesRecord?: boolean;
   /** If true, the write creates a record that has nothing to do with a former one under its ID. */
   readonly startsRecord?: boolean;
+  /** Set if all records under one ID are the same record, which an upsert can renew. It has the paths of typed objects. */
+  readonly renewable?: { readonly objects: readonly string[] };
+  /** Set if the edits depend on the document. With `renews`, they write its root again. */
+  readonly upsert?:
+    | { readonly renews: boolean; readonly editsFor: (before: string | null) => readonly Edit[] }
+    | undefined;
   /** `isRetry` is true if the cell has a record of this write, possibly from a proposal that lost. */
   checkBefore(before: string | null, isRetry: boolean): void;
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];

@@ -23,7 +23,7 @@ import { counterTypesOf } from '../../merging/counter-limits.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
-import { applyEdits, editChars, type Edit } from '../../merging/edit.ts';
+import { applyEdits, editChars } from '../../merging/edit.ts';
 import { nextGeneration } from '../../merging/generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
@@ -48,6 +48,7 @@ import { encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';
 import { mapInSteps } from '../../../base/runtime/steps.ts';
 import { finish, type Steps } from '../../../base/runtime/time-slices.ts';
+import { withNewRoot, withWholeObjects } from '../../merging/renewal.ts';
 
 /** The minting replica lacks writes that the writer has seen, or holds state that only a quorum can confirm. */
 export class QuorumReadRequiredError extends Error {}
@@ -234,13 +235,31 @@ export function plainVersion(
 
 function applyPlain(
   current: Sibling | undefined,
-  { value, merging: { edits, basis } }: DocumentChange,
+  { value, merging: { edits, basis, schema } }: DocumentChange,
   dot: Dot,
 ): PlainDocument | undefined {
+  if (schema?.upsert) return upsertPlain(current, schema.upsert, dot);
   if (edits === 'PUT')
     return current || value === null || basis?.prints.length ? undefined : createPlain(value, dot);
   // `completeEdits` adds nothing to edits that set top-level members.
   return current && value === null ? editPlain(current, edits, dot) : undefined;
+}
+
+function upsertPlain(
+  current: Sibling | undefined,
+  { renews, editsFor }: NonNullable<DocumentSchema['upsert']>,
+  dot: Dot,
+): PlainDocument | undefined {
+  const edits = editsFor(current?.value ?? null);
+  const [whole, relative] = edits;
+  if (!current) return whole && !relative ? createPlain(whole.value, dot) : undefined;
+  const plain = editPlain(current, edits, dot);
+  return plain && renews ? { value: plain.value, dots: plain.dots.with(0, dot) } : plain;
+}
+
+function editsOf({ merging, value }: DocumentChange, previous: string | null): Step['edits'] {
+  if (merging.isWhole && value !== null) return [{ kind: 'set', path: '', value }];
+  return merging.schema?.upsert?.editsFor(previous) ?? merging.edits;
 }
 
 function isRetry({ once, hasRecord }: EditContext): boolean {
@@ -261,7 +280,7 @@ export function* versionFromParts(
     isDeletedOrExpired(versions, lifetime, mint.nowMs) || isRemnant(document, merging);
   const before = isEmpty ? yield* clearDocument(document, by) : document;
   const previous = isEmpty ? null : yield* memberOrderOf(versions, before);
-  const edits = merging.isWhole && value !== null ? setAll(value) : merging.edits;
+  const edits = editsOf(change, previous);
   // No writer removed the expired content, so ignore the basis and write the put in full.
   const hasExpired = isEmpty && versions.every((version) => version.value !== null);
   const basis = hasExpired ? undefined : withDuplicateAttempts(merging.basis, cell.outcomes);
@@ -274,7 +293,7 @@ export function* versionFromParts(
   const generation = generationAfter(
     versions,
     merging,
-    isEmpty && value !== null ? mint.dot : undefined,
+    isEmpty && (value !== null || schema?.upsert) ? mint.dot : undefined,
   );
   const next = yield* encodeDocument(after, mint.dot, {
     ...generation,
@@ -311,7 +330,7 @@ function generationAfter(
   { schema, mayBeUsed }: MergingChange,
   created: Dot | undefined,
 ): ReturnType<typeof nextGeneration> | undefined {
-  if (!schema) return undefined;
+  if (!schema || schema.renewable) return undefined;
   const { fixedFields = [], startsRecord = false } = schema;
   const isReuse = versions.length > 0 || mayBeUsed === true;
   const isNew = startsRecord && versions.length > 0;
@@ -343,15 +362,13 @@ function* applyToRecord(
   const edits = step.edits === 'PUT' ? step.edits : schema.completeEdits(previous, step.edits);
   const basis = previous === null || schema.deletesRecord ? undefined : step.basis;
   const after = yield* applyChange(before, { ...step, edits, basis });
-  return hasRoot(after) ? after : yield* clearDocument(after, by);
+  if (!hasRoot(after)) return yield* clearDocument(after, by);
+  if (schema.upsert?.renews) return yield* withNewRoot(after, by.dot);
+  return yield* withWholeObjects(after, schema.renewable?.objects ?? [], by);
 }
 
 function isRemnant(document: MergingDocument, { schema }: MergingChange): boolean {
   return schema !== undefined && !hasRoot(document);
-}
-
-function setAll(value: string): readonly Edit[] {
-  return [{ kind: 'set', path: '', value }];
 }
 
 /** Returns the expiry of the next version. A partial update inherits the current one unless it sets its own. */

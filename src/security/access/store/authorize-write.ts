@@ -9,7 +9,7 @@
  */
 import { hash } from 'node:crypto';
 import { isProtected } from '../../../data/models/protected-fields.ts';
-import type { RuleVerdict } from '../../../data/rules/decide.ts';
+import type { Access, RuleVerdict } from '../../../data/rules/decide.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
 import { policies } from '../../../data/metadata/policies.ts';
@@ -29,6 +29,9 @@ import {
   type KeyState,
 } from './intended-write.ts';
 import { createGuard } from './write-guard.ts';
+import { derivedId } from '../../../data/models/derived-id.ts';
+import { namedRecord } from '../../../data/service/records/upsert.ts';
+import { authorOf, withAuthor } from '../../../data/service/records/protected-write.ts';
 
 /** Replaces the corresponding arguments of an authorized write. */
 export type WriteOverrides = Pick<WriteOptions, 'guard' | 'idempotencyKey' | 'context'>;
@@ -70,9 +73,14 @@ export async function authorizeWrite(
   checkWriteOptions(write);
   const idempotencyKey = scopeIdempotencyKey(request.caller, write);
 
+  const known = knownFieldsOf(request, write);
   const deciding = request.settle(
-    () => [decideUnread(request, write), request.decide({ operation: 'READ', key })] as const,
-    ([verdict]) => verdict !== 'ALLOW',
+    () =>
+      [
+        decideUnread(request, write, known),
+        request.decide({ operation: 'READ', key, ...known }),
+      ] as const,
+    ([verdict, read]) => verdict !== 'ALLOW' || (known !== undefined && read !== 'ALLOW'),
   );
   const [verdict, readVerdict] = deciding instanceof Promise ? await deciding : deciding;
 
@@ -91,19 +99,36 @@ export async function authorizeWrite(
   return { overrides: { guard, idempotencyKey, context }, isReadable };
 }
 
+type Known = Pick<Access, 'values' | 'newValue' | 'knownFields'>;
+
+/** An upsert names the fields that its ID is derived from, so every record under that ID has the same values. */
+function knownFieldsOf(
+  { keyspace, caller }: UserRequest,
+  { key, record, changes }: IntendedWrite,
+): Known | undefined {
+  const { model } = keyspace;
+  if (record?.action !== 'upsert' || !model?.derivedFrom || !changes) return undefined;
+  const text = withAuthor(model, namedRecord(changes), authorOf(caller));
+  if (derivedId(model, text) !== key) return undefined;
+  const newValue = new JsonInput(text);
+  return { values: [newValue], newValue, knownFields: model.derivedFrom };
+}
+
 /**
  * Decides a write without knowing whether the key exists or what it holds, so both cases must agree. An `expiring` key
  * adds only CREATE, which the absent key requires too.
  */
-function decideUnread(request: UserRequest, write: IntendedWrite): RuleVerdict {
+function decideUnread(
+  request: UserRequest,
+  write: IntendedWrite,
+  known: Known | undefined,
+): RuleVerdict {
   const { key, value } = write;
   if (value === null) return request.decide({ operation: 'DELETE', key });
   const newValue = knownValue(request.keyspace, write);
   const verdictOn = (state: KeyState): RuleVerdict => {
     for (const { operation } of requirementsOf(write, state, request.keyspace)) {
-      const verdict = request.decide(
-        operation === 'DELETE' ? { operation, key } : { operation, key, newValue },
-      );
+      const verdict = request.decide({ operation, key, newValue, ...known });
       if (verdict !== 'ALLOW') return verdict;
     }
     return 'ALLOW';
@@ -122,6 +147,13 @@ function knownValue(keyspace: Keyspace, write: IntendedWrite): JsonInput | undef
 
 /** Returns whether the write's response could describe the stored state. The first line that applies decides. */
 function revealsState(keyspace: Keyspace, write: IntendedWrite): boolean {
+  // With a derived ID, only a change to a counter or a set can fail because of what is stored.
+  if (write.record?.action === 'upsert' && keyspace.model?.derivedFrom)
+    return (
+      write.isConditional === true ||
+      write.changes?.some(({ kind }) => kind !== 'set') !== false ||
+      !policies[keyspace.conflicts].merges
+    );
   if (write.record) return write.record.action !== 'create';
   if (!policies[keyspace.conflicts].consensus) return false;
   if (write.isConditional) return true;

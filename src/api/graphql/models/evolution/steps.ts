@@ -4,6 +4,7 @@ import { keyspaceFor, type KeyspaceIndex } from '../../../../data/models/model-k
 import type { Cascade, Model } from '../../../../data/models/model.ts';
 import type { PushAction, PushStep } from './push-plan.ts';
 import { findSettingChanges } from './setting-changes.ts';
+import { constrainsIds } from '../../../../data/models/protected-fields.ts';
 
 /**
  * Keyspaces come first, because rules look them up. A unique index must be dropped before its write level is lowered,
@@ -31,7 +32,10 @@ export function planSteps(
       actionsFor(previous.get(model.name), model).map((action) => toStep(model.name, action)),
     ),
     ...removed.map(([name, { shape }]) =>
-      toStep(name, { kind: 'RELEASE_KEYSPACE', ...(shape.partitionBy && { isPartitioned: true }) }),
+      toStep(name, {
+        kind: 'RELEASE_KEYSPACE',
+        ...(constrainsIds(shape) && { isPartitioned: true }),
+      }),
     ),
   ].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
@@ -116,6 +120,6 @@ function describe(model: string, action: PushAction): string {
       return `From now on, deleting a record of ${parent} ${effect}, whatever the access rules of ${model} allow.`;
     }
     case 'RELEASE_KEYSPACE':
-      return `Remove model ${model}. Its keyspace and data are kept${action.isPartitioned ? ', but a push cannot make it a model with partitionBy again' : ''}.`;
+      return `Remove model ${model}. Its keyspace and data are kept${action.isPartitioned ? ', but a push cannot make it a model with partitionBy or derived IDs again' : ''}.`;
   }
 }

@@ -9,6 +9,8 @@ import { stringifyLeaf } from '../../../../base/json/raw.ts';
 /** Returns the JSON text of a new record, with its defaults. The same input always gives the same text. */
 export function encodeRecord(shape: RecordShape, input: Members): string {
   const members = shape.fields.flatMap((field) => {
+    // With a derived ID, a stored default could replace the value of a concurrent upsert.
+    if (shape.derivedFrom && memberOf(input, field.name) === undefined) return [];
     const text = encodeMember(shape, field, input);
     return text === undefined ? [] : [[field.name, text] as const];
   });

@@ -8,6 +8,7 @@ import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';
 import { canonicalInput, timeOfKey, unexpectedIdError, type GenerateId } from './record-id.ts';
 import { toStoredInput } from './renamed-input.ts';
+import { namedRecord } from '../../../../data/service/records/upsert.ts';
 
 /** A generated root field of `Mutation`. */
 export interface TypedMutation {
@@ -34,33 +35,52 @@ export function planWrite(
   args: MutationArguments,
   generateId: GenerateId,
 ): TransactionWrite {
+  if (action === 'create') return planCreation(model, args, generateId);
+  const { name: keyspace, shape } = model;
+  const input = toStoredInput(model, args.input ?? {});
+  const isDerived = action === 'upsert' && shape.derivedFrom !== undefined;
+  const changes = encodeEdits(shape, input);
+  const target = {
+    keyspace,
+    key: isDerived
+      ? generateId({
+          input: '',
+          value: namedRecord(changes),
+          expectedId: orUndefined(args.expectedId),
+        })
+      : checkKey(args.id ?? '', 'id'),
+    record: { action, shape },
+    context: orUndefined(args.context),
+  };
+  if (action === 'delete') return { ...target, kind: 'delete' };
+  const ttlSeconds = orUndefined(args.ttlSeconds);
+  if (model.settings['conflicts'] === 'LAST_WRITE_WINS')
+    return { ...target, kind: 'put', value: encodeReplacement(model, input), ttlSeconds };
+  return { ...target, kind: 'update', changes, ttlSeconds };
+}
+
+function planCreation(
+  model: Model,
+  args: MutationArguments,
+  generateId: GenerateId,
+): TransactionWrite {
   const { name: keyspace, shape } = model;
   const { input: given = {} } = args;
-  const input = toStoredInput(model, given);
-  if (action === 'create') {
-    const id = orUndefined(memberOf(given, 'id') as string | null | undefined);
-    const value = encodeRecord(shape, input);
-    const expectedId = orUndefined(args.expectedId);
-    if (expectedId !== undefined && id !== undefined)
-      throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
-    const isKeyHashed = !shape.isGenerated && expectedId !== undefined;
-    // A client hashes the names that it sends, also if it queued the creation before a rename.
-    const hashed =
-      shape.isGenerated || isKeyHashed ? canonicalInput({ ...given, id: undefined }) : '';
-    const key =
-      id === undefined
-        ? generateId({ input: hashed, value, expectedId })
-        : checkKey(id, 'input.id');
-    const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
-    const record = { action, shape, isKeyGenerated: id === undefined, isKeyHashed, keyTimeMs };
-    return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
-  }
-  const key = checkKey(args.id ?? '', 'id');
-  const target = { keyspace, key, record: { action, shape }, context: orUndefined(args.context) };
-  if (action === 'delete') return { ...target, kind: 'delete' };
-  if (model.settings['conflicts'] === 'LAST_WRITE_WINS')
-    return { ...target, kind: 'put', value: encodeReplacement(model, input) };
-  return { ...target, kind: 'update', changes: encodeEdits(shape, input) };
+  const id = orUndefined(memberOf(given, 'id') as string | null | undefined);
+  const value = encodeRecord(shape, toStoredInput(model, given));
+  const expectedId = orUndefined(args.expectedId);
+  if (expectedId !== undefined && id !== undefined)
+    throw unexpectedIdError(expectedId, 'cannot be combined with "input.id". Remove one.');
+  const isKeyHashed = !shape.isGenerated && expectedId !== undefined;
+  // A client hashes the names that it sends, also if it queued the creation before a rename.
+  const hashed =
+    shape.isGenerated || isKeyHashed ? canonicalInput({ ...given, id: undefined }) : '';
+  const key =
+    id === undefined ? generateId({ input: hashed, value, expectedId }) : checkKey(id, 'input.id');
+  const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
+  const isKeyGenerated = id === undefined && !shape.derivedFrom;
+  const record = { action: 'create', shape, isKeyGenerated, isKeyHashed, keyTimeMs } as const;
+  return { kind: 'put', keyspace, key, record, value, ttlSeconds: orUndefined(args.ttlSeconds) };
 }
 
 /**

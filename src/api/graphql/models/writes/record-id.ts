@@ -4,9 +4,16 @@ import { RawJson } from '../../../../base/json/raw.ts';
 import { byName, canonicalText, objectText } from '../../../../base/json/tree.ts';
 import type { RecordShape } from '../../../../data/models/model.ts';
 import { prefixOfRecord } from '../../../../data/models/partition.ts';
-import { authorOf, completeRecord } from '../../../../data/service/records/protected-write.ts';
+import {
+  authorOf,
+  checkCreation,
+  withAuthor,
+} from '../../../../data/service/records/protected-write.ts';
 import { userIdOf } from '../../../../security/tenancy/principal.ts';
 import type { RequestContext } from '../../request-context.ts';
+import { derivedId } from '../../../../data/models/derived-id.ts';
+import { membersOf } from '../../../../base/json/equal.ts';
+import { misfitError } from '../../../../data/models/validation/misfit.ts';
 
 /** Identifies one creation across its retries. */
 export interface Creation {
@@ -32,7 +39,7 @@ type IdContext = Pick<RequestContext, 'clock' | 'random' | 'principal'>;
 /**
  * Returns the ID of a new record: a UUID, or a time and a 128-bit hash if the model has `@generated`. It sorts by time
  * if the creation has no idempotency key, or if that key is a UUID of version 7. With `partitionBy`, the prefix of
- * the record's partition comes first.
+ * the record's partition comes first. With `@generated(from:)`, it is the `derivedId`.
  *
  * With an idempotency key, the ID depends only on the request, so that a retry on any gateway reaches the same record.
  * The gateway's clock can therefore play no part. Clients compute `@generated` IDs too, and store them in their
@@ -42,10 +49,9 @@ type IdContext = Pick<RequestContext, 'clock' | 'random' | 'principal'>;
  */
 export function newRecordId(context: IdContext, creation: Creation): string {
   const { shape, idempotencyKey, expectedId } = creation;
-  const prefix = prefixOf(context, creation);
-  const id = prefix + computeId(context, creation, prefix);
+  const id = shape.derivedFrom ? deriveId(context, creation) : freshId(context, creation);
   if (expectedId === undefined || expectedId === id) return id;
-  if (idempotencyKey === undefined)
+  if (idempotencyKey === undefined && !shape.derivedFrom)
     throw unexpectedIdError(expectedId, 'needs an idempotencyKey, from which the ID is computed.');
   // These let a client correct its request instead of losing the creation.
   throw unexpectedIdError(
@@ -75,11 +81,26 @@ export function canonicalInput(value: unknown): string {
   return objectText(members.sort(byName).map(([name, member]) => [name, canonicalInput(member)]));
 }
 
-function prefixOf({ principal }: IdContext, { shape, value }: Creation): string {
-  if (shape.partitionBy === undefined) return '';
-  // The partition field can be the author. It cannot be a time.
-  const { sub } = authorOf(principal);
-  return prefixOfRecord(shape, completeRecord(shape, value, { before: undefined, sub, nowMs: 0 }));
+function deriveId({ principal }: IdContext, { shape, value }: Creation): string {
+  const author = authorOf(principal);
+  const record = withAuthor(shape, value, author);
+  const id = derivedId(shape, record);
+  if (id !== undefined) return id;
+  const members = membersOf(record);
+  const path = shape.derivedFrom?.find((name) => (members.get(name) ?? 'null') === 'null') ?? '';
+  throw (
+    checkCreation(shape, { key: '', value, isKeyChosen: false }, author) ??
+    misfitError(shape, { path, problem: 'is required' })
+  );
+}
+
+function freshId(context: IdContext, creation: Creation): string {
+  const { shape, value } = creation;
+  const prefix =
+    shape.partitionBy === undefined
+      ? ''
+      : prefixOfRecord(shape, withAuthor(shape, value, authorOf(context.principal)));
+  return prefix + computeId(context, creation, prefix);
 }
 
 function computeId(
