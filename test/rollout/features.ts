@@ -392,6 +392,13 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     ],
     isInBackup: true,
   },
+  {
+    name: 'mustExist',
+    level: 12,
+    enable: `pushSchema(sdl: ${JSON.stringify('type Note @model { id: ID! replyTo: ID to: Note @belongsTo(field: "replyTo", mustExist: true) }')}) { applied }`,
+    proof: [[put('key: "a", value: { replyTo: "b" }', 'Note'), 'BAD_USER_INPUT']],
+    isInBackup: true,
+  },
   { name: 'onDelete on a field that can change', level: 12, ...cascade('replyTo: ID') },
   {
     name: 'partitionBy',

@@ -33,7 +33,7 @@ function idsIn(value: unknown): readonly string[] {
 /** `author` is the value of `@createdBy` in a new record. */
 export function writtenReferences(
   content: RecordContent,
-  { key, author }: { key: string; author: string | undefined },
+  author: string | undefined,
 ): readonly WrittenReference[] {
   const { shape, value } = content;
   const edits: readonly Edit[] | undefined =
@@ -41,7 +41,6 @@ export function writtenReferences(
   if (!edits) return [];
   return (shape.references ?? []).flatMap((reference) => {
     const { field } = reference;
-    if (field === 'id') return { ...reference, id: key, isInitial: true };
     const isAuthor = shape.fields.some(({ name, setTo }) => name === field && setTo);
     const defaults = referencedIds(shape, field, '{}');
     let initial = isAuthor ? idsIn(author) : defaults;

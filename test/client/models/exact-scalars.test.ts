@@ -84,3 +84,30 @@ test('a query never shows null in a required relation, and other queries keep th
       void world.mutate(client, mutations.create, { input: { id, projectId, due: 1 } });
     expect(await shown()).toEqual(['acdefg', 'abcdefgh']);
   }));
+
+test('a required list of references omits the records that are gone, and can be saved', () =>
+  withWorld(
+    sdl.replace('due: Int!', '$& needIds: [ID!] needs: [Task!]! @belongsTo(field: "needIds")'),
+    async (world, client) => {
+      await world.run('ann', mutations.update, { id: 'a', input: { needIds: [...'xbycbz'] } });
+      const query = world.query(client, '{ task(id: "a") { id needs { id } } }');
+      const shown = async () => {
+        await pass(3_000);
+        return idsOf({ nodes: query.now.data.task.needs });
+      };
+      expect(await shown()).toBe('bcb');
+      await world.run('ann', mutations.remove, { id: 'b' });
+      await world.run('ann', mutations.create, { input: { id: 'z', projectId: 'p', due: 1 } });
+      expect(await shown()).toBe('cz');
+      const input = { ...query.now.data.task, title: 'Saved' };
+      const saving = world.mutate(client, mutations.update, { id: 'a', input });
+      await shown();
+      expect(await saving).toBe('OK');
+      world.network.cut();
+      void world.mutate(client, mutations.remove, { id: 'c' });
+      expect(await shown()).toBe('z');
+      const unset = world.query(client, '{ task(id: "z") { needs { id } } }');
+      await shown();
+      expect(unset.now.data.task.needs).toEqual([]);
+    },
+  ));

@@ -121,6 +121,7 @@ export function samplesFor(keyspace: string, found: Record<string, string>): Sam
     strictContext: [true],
     keepExpiry: [true],
     keepChildren: [true],
+    allowOrphans: [true],
     sloppy: [true],
     ttlSeconds: [1_000],
     timeoutMs: [10_000],

@@ -218,7 +218,7 @@ const posts = `
   }`;
 
 test.each([false, true])(
-  'a required relation fails alike for a missing and a hidden record (compiled: %s)',
+  'a required relation treats a missing and a hidden record alike (compiled: %s)',
   (compiled) =>
     withModels(posts, async ({ run, put }) => {
       await put('Author', 'a', { name: 'Ada' });
@@ -234,12 +234,12 @@ test.each([false, true])(
       const missing = await readEach();
       expect(missing.map(({ data }) => data.posts.nodes)).toEqual([
         [{ author: { id: 'a' } }, null],
-        [null, { editors: [{ id: 'a' }] }],
+        [{ editors: [{ id: 'a' }] }, { editors: [{ id: 'a' }] }],
       ]);
-      for (const { errors } of missing)
-        expect(errors).toMatchObject([
-          { extensions: { code: 'NOT_FOUND', key: 'x', relation: expect.any(String) } },
-        ]);
+      expect(missing[1].errors).toBeUndefined();
+      expect(missing[0].errors).toMatchObject([
+        { extensions: { code: 'NOT_FOUND', key: 'x', relation: expect.any(String) } },
+      ]);
       await put('Author', 'x', { name: 'hidden' });
       const hidden = await readEach();
       expect(hidden.map(({ text }) => text)).toEqual(missing.map(({ text }) => text));

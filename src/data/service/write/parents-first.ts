@@ -11,9 +11,11 @@ import { failedItem, type RequestScope } from '../request/request-scope.ts';
 import { isValidKey } from '../../metadata/keyspaces/key-checks.ts';
 import type { BatchItemResult, PutManyArguments } from '../store.ts';
 import { globalMajority } from './write-quorums.ts';
-import { idIn } from '../../metadata/keyspaces/link.ts';
+import { referencedIds } from '../../models/references.ts';
 
 type Item = PutManyArguments['items'][number];
+
+type WriteAll = (items: readonly Item[]) => Promise<readonly BatchItemResult[]>;
 
 interface Waiting {
   readonly item: Item;
@@ -32,16 +34,17 @@ interface BatchDeps {
 }
 
 /**
- * Passes the items to `writeAll`, normally all at once. If one of them creates a deleted record again, each item waits
+ * Passes the items to `writeOnce`, normally all at once. If one of them creates a deleted record again, each item waits
  * for those of its parents and fails with them, because it would otherwise follow the deletion.
  */
 export async function writeParentsFirst(
   deps: BatchDeps,
   scope: RequestScope,
   items: readonly Item[],
-  writeAll: (items: readonly Item[]) => Promise<readonly BatchItemResult[]>,
+  writeOnce: WriteAll,
 ): Promise<readonly BatchItemResult[]> {
   const { keyspace } = scope;
+  const writeAll = withRefusedChildren(keyspace, writeOnce);
   const fields = (keyspace.model?.cascades ?? []).flatMap(({ parent, field }) =>
     parent === keyspace.name ? field : [],
   );
@@ -76,6 +79,41 @@ export async function writeParentsFirst(
   return results;
 }
 
+/** Repeats an item that `mustExist` has refused, once the items that it refers to are written. */
+function withRefusedChildren(keyspace: Keyspace, writeAll: WriteAll): WriteAll {
+  const fields = (keyspace.model?.references ?? []).flatMap(({ parent, field }) =>
+    parent === keyspace.name ? field : [],
+  );
+  if (fields.length === 0) return writeAll;
+  return async (items) => {
+    const results = [...(await writeAll(items))];
+    const keys = new Set(items.map(({ key }) => key));
+    let waiting = items.flatMap((item, position): Waiting | [] => {
+      if (!isRefused(results[position])) return [];
+      const parents = parentsIn(keyspace, fields, item).filter((id) => keys.has(id));
+      return parents.length > 0 ? { item, position, parents } : [];
+    });
+    while (waiting.length > 0) {
+      const unsettled = new Set(waiting.map(({ item }) => item.key));
+      const { ready, blocked = [] } = Object.groupBy(waiting, ({ parents }) =>
+        parents.some((id) => unsettled.has(id)) ? 'blocked' : 'ready',
+      );
+      // In a cycle, the items whose parents existed before can still succeed.
+      const next = ready ?? blocked;
+      const outcomes = await writeAll(next.map(({ item }) => item));
+      for (const [at, { position }] of next.entries())
+        if (outcomes[at]) results[position] = outcomes[at];
+      waiting = ready ? blocked : blocked.filter((_, at) => isRefused(outcomes[at]));
+      if (!ready && waiting.length === blocked.length) break;
+    }
+    return results;
+  };
+}
+
+function isRefused(result: BatchItemResult | undefined): boolean {
+  return result !== undefined && 'error' in result && result.error.fields !== undefined;
+}
+
 /** Returns the items to write now, and those to refuse. Together they are at least one. */
 async function nextStep(
   deps: BatchDeps,
@@ -102,11 +140,12 @@ async function nextStep(
     : { ready, refused: { entries: left, error: cycleRefused() } };
 }
 
-function parentsIn(keyspace: Keyspace, fields: readonly string[], item: Item): readonly string[] {
-  if (item.value === null) return [];
+function parentsIn({ model }: Keyspace, fields: readonly string[], item: Item): readonly string[] {
+  const { value } = item;
+  if (!model || typeof value !== 'string') return [];
   try {
     return fields
-      .flatMap((field) => idIn(keyspace, field, item) ?? [])
+      .flatMap((field) => referencedIds(model, field, value))
       .filter((id) => id !== item.key);
   } catch (error) {
     // The item's own write reports this.

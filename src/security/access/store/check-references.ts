@@ -55,7 +55,7 @@ class ReferenceChecker {
   async check(write: ReferringWrite): Promise<StoreError | undefined> {
     const { keyspace, shape, record } = write;
     const { key } = write.key.ref;
-    const references = writtenReferences(write, { key, author: authorOf(this.#caller).sub }).filter(
+    const references = writtenReferences(write, authorOf(this.#caller).sub).filter(
       ({ parent, id, isInitial }) =>
         !(parent === keyspace.name && id === key) && !(isInitial && record?.action === 'update'),
     );

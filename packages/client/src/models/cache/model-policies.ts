@@ -132,7 +132,9 @@ function recordPolicy(
           source,
         );
       const from = { model: name, id: readField('id') };
-      return readRelated(readField(relation.field), (id) => {
+      // Only the field of a list can be null in a required relation.
+      const ids = readField(relation.field);
+      return readRelated(ids === null && relation.isRequired ? [] : ids, (id) => {
         const record = readRecord(relation.model, id, options);
         return record === undefined && source.isDraftRelation(from, relation.model, id)
           ? null

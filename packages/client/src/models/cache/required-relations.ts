@@ -64,6 +64,10 @@ function withoutOrphans(
   return membersWithoutOrphans(catalog, membersOf(value), fields);
 }
 
+function withoutNulls(value: unknown): unknown {
+  return Array.isArray(value) && value.includes(null) ? value.filter((one) => one !== null) : value;
+}
+
 function membersWithoutOrphans(
   catalog: ModelCatalog,
   value: Values,
@@ -77,7 +81,8 @@ function membersWithoutOrphans(
     const isNeeded = model
       ? isRequired(model.relations.find((relation) => relation.name === name))
       : name === 'node' && member !== members[key];
-    if (isNeeded && [member].flat().includes(null)) return null;
+    if (isNeeded && member === null) return null;
+    if (isNeeded) member = withoutNulls(member);
     if (member === members[key]) continue;
     if (!model && Array.isArray(member))
       member = member.filter((row) => row !== null && row !== unread);

@@ -154,9 +154,21 @@ export class ResponseReader {
     }
     const ids = parent[relation.field];
     if (typeof ids === 'string') this.#readRelated(target, ids, node);
-    if (!Array.isArray(ids)) return;
-    for (const [at, id] of ids.entries())
-      if (typeof id === 'string') this.#readRelated(target, id, itemOf(node, at));
+    if (Array.isArray(ids)) this.#readRelatedList(target, ids, node, relation.isRequired);
+  }
+
+  #readRelatedList(target: Model, ids: unknown[], node: Node, isRequired = false): void {
+    // A required relation omits the records that are absent or hidden.
+    const omits = isRequired && Array.isArray(node.value);
+    let at = 0;
+    for (const id of ids) {
+      const item = itemOf(node, at);
+      const isOmitted = omits && valueOf(item.value, item.fields, 'id') !== id;
+      if (!isOmitted) at += 1;
+      if (typeof id !== 'string') continue;
+      if (isOmitted) this.#remove(target, id, undefined, 'read');
+      else this.#readRelated(target, id, item);
+    }
   }
 
   #readRelated(model: Model, id: string, node: Node): void {

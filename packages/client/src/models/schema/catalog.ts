@@ -48,7 +48,7 @@ export interface ModelIndex {
 }
 
 export type Relation = { readonly name: string; readonly model: string } & (
-  | { readonly kind: 'belongsTo'; readonly field: string }
+  | { readonly kind: 'belongsTo'; readonly field: string; readonly isRequired?: true }
   | { readonly kind: 'hasMany'; readonly index: string }
 );
 

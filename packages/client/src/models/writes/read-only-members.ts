@@ -90,13 +90,15 @@ function showsRecords(known: Known, { model: name }: Relation, ids: unknown[], c
 function showsParents(
   known: Known,
   { model, id, copy }: Copy,
-  relation: Relation & { readonly field: string },
+  relation: Extract<Relation, { kind: 'belongsTo' }>,
 ): boolean {
   return [copy, known.edits.peek(model.name, id)].some((record) => {
     const ids = record?.[relation.field];
-    return (
-      ids !== undefined && showsRecords(known, relation, [ids].flat(), [copy[relation.name]].flat())
-    );
+    const omits = relation.isRequired && typeof ids !== 'string';
+    const shown = [ids]
+      .flat()
+      .filter((one) => !omits || known.edits.peek(relation.model, String(one)));
+    return ids !== undefined && showsRecords(known, relation, shown, [copy[relation.name]].flat());
   });
 }
 

@@ -49,7 +49,9 @@ export function relationResolvers(
     const target = models.get(relation.model);
     if (!target) throw new Error(`the relation ${relation.name} has no model`);
     const read =
-      kind === 'hasMany' ? hasMany(target, relation.index, models) : belongsTo(target, relation);
+      kind === 'hasMany'
+        ? hasMany(target, relation.index, models)
+        : belongsTo(model, target, relation);
     return batched((parents: readonly ModelRecord[], args, host: RequestContext, info) => {
       const context = requestContextOf(host);
       authorizeKeyspace(context.principal, target.name);
@@ -78,9 +80,12 @@ function splitByOrigin(parents: readonly ModelRecord[]) {
   return parts;
 }
 
-function belongsTo(target: Model, relation: BelongsTo): ReadRelation {
+function belongsTo({ shape }: Model, target: Model, relation: BelongsTo): ReadRelation {
   const { field, isRequired } = relation;
-  const idsOf = ({ values, entry }: ModelRecord) => (field === 'id' ? entry.key : values[field]);
+  const isList = shape.fields.some(({ name, type }) => name === field && type.kind === 'list');
+  const unset = isList && isRequired ? [] : null;
+  const idsOf = ({ values, entry }: ModelRecord) =>
+    field === 'id' ? entry.key : (values[field] ?? unset);
   return async (parents, _args, read) => {
     const keys: unknown[] = [];
     for (const parent of parents) {
