@@ -59,9 +59,9 @@ const withConsensus = [
 ];
 const merging = [
   ...withConsensus,
-  edit('path: "/ownerId", set: "?"'),
-  edit('path: "/helperIds", add: "?"'),
-  edit('path: "", set: { ownerId: "?" }'),
+  edit('set: { path: "/ownerId", value: "?" }'),
+  edit('add: { path: "/helperIds", value: "?" }'),
+  edit('set: { path: "", value: { ownerId: "?" } }'),
 ];
 const paths = {
   'conflicts: MERGE': merging,
@@ -69,7 +69,7 @@ const paths = {
   'conflicts: LAST_WRITE_WINS': anywhere.filter((field) => !field.startsWith('update')),
   [strict]: [
     ...merging,
-    'transact(writes: [{ keyspace: "Task", key: "one", value: { ownerId: "?" } }])',
+    'transact(writes: [{ put: { keyspace: "Task", key: "one", value: { ownerId: "?" } } }])',
   ],
 };
 
@@ -141,16 +141,16 @@ test('a record keeps its dangling references, and only a WRITER can ask for new 
     expect(
       await send('updateTask(id: "t", input: { ownerId: "y", helperIds: ["x", "y"] })', ada),
     ).toBe('ownerId,helperIds');
-    expect(await send([edit('path: "/helperIds", remove: "x"'), 'deleteTask(id: "t")'], ada)).toBe(
-      'OK',
-    );
+    expect(
+      await send([edit('remove: { path: "/helperIds", value: "x" }'), 'deleteTask(id: "t")'], ada),
+    ).toBe('OK');
   }));
 
 test('a writer cannot test the references of a record that it may not read', () =>
   withTasks(schema().replace(open, '@allow(to: [CREATE, UPDATE])'), async ({ send, put }) => {
     await put('Task', 't', { ownerId: 'ada' });
     await send('deletePerson(id: "ada")');
-    expect(await send(edit('path: "/ownerId", set: "ada"'), ada)).toBe('ownerId');
+    expect(await send(edit('set: { path: "/ownerId", value: "ada" }'), ada)).toBe('ownerId');
   }));
 
 const notes = `
@@ -170,8 +170,8 @@ test('authors, defaults and sets are checked', () =>
       [ben, 'put(keyspace: "Note", key: "t", value: {})', 'authorId,taskId'],
       [ada, 'createNote(input: { id: "t", taskId: null })', 'OK'],
       [ben, 'put(keyspace: "Note", key: "t", value: { taskId: "t" }, overwrite: true)', 'OK'],
-      [ben, edit('path: "/text", set: "x"', 'Note'), 'OK'],
-      [ben, edit('path: "/taskId", unset: true', 'Note'), 'taskId'],
+      [ben, edit('set: { path: "/text", value: "x" }', 'Note'), 'OK'],
+      [ben, edit('unset: { path: "/taskId" }', 'Note'), 'taskId'],
       [ben, 'updateNote(id: "t", input: { readerIds: { add: ["ben", "ada"] } })', 'readerIds'],
       [ben, 'updateNote(id: "t", input: { readerIds: { add: ["ada"], remove: ["ben"] } })', 'OK'],
       [admin, 'createNote(input: { authorId: "ben", taskId: "t" })', 'authorId'],
