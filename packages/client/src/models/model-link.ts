@@ -266,7 +266,10 @@ export class ModelLink extends ApolloLink {
 
   #onIdentity(event: IdentityEvent): void {
     if (event.type === 'discarded') return this.#writes.get(event.user)?.queue.discard();
-    if (event.type === 'switched') this.#models.get(event.previous)?.clear();
+    if (event.type === 'switched') {
+      this.#models.get(event.previous)?.clear();
+      this.#writes.get(event.previous)?.failFiltered();
+    }
     // The change may have been detected during a render, when React forbids updates.
     queueMicrotask(() => {
       const models = this.#current();

@@ -32,8 +32,9 @@ function predictError(catalog: ModelCatalog, request: Request): GraphQLFormatted
   const fields = writtenFields(request).slice(0, transactionOf(request.query) ? undefined : 1);
   for (const { key, name, node } of fields) {
     const root = catalog.root('mutation', name);
-    if (root?.kind !== 'create' && root?.kind !== 'update') continue;
-    const error = checkInput(root.model, root.kind, inputOf(node, request.variables));
+    if (!root || root.isBatch) continue;
+    const kind = root.kind === 'create' ? 'create' : 'update';
+    const error = checkInput(root.model, kind, inputOf(node, request.variables));
     if (error) return { ...error, path: [key] };
   }
   return undefined;

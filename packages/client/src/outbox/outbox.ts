@@ -22,7 +22,7 @@ export interface OutboxState {
   readonly isOffline: boolean;
   /** True while writes wait because the gateway rejects the credential. */
   readonly needsCredential?: boolean | undefined;
-  /** The latest error from the persistent outbox or from a write restored after a reload. */
+  /** The latest error from the persistent outbox, a write restored after a reload, or the refused records of a batch. */
   readonly error?: Error | undefined;
   /** The last denied write of up to 100 keys, oldest first. Undefined if there are none. */
   readonly denied?: readonly DeniedWrite[] | undefined;

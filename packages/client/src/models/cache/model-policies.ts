@@ -57,6 +57,7 @@ export function addModelPolicies(
       [type('Connection')]: { fields: { groups: groupsPolicy, totalCount: countPolicy } },
       // A payload has its record's `id`, but is not an entity.
       [type('Payload')]: { keyFields: false },
+      ...(model.writeNames && { [model.writeNames.result]: { keyFields: false } }),
       [type('Left')]: { keyFields: false },
       ...Object.fromEntries(summaries.map((summary) => [summary, { keyFields: false }])),
     });

@@ -1,3 +1,4 @@
+import type { GraphQLFormattedError } from 'graphql';
 import { sameJson } from '../../sync/json.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { ValueType } from '../../sync/source.ts';
@@ -13,15 +14,21 @@ import {
   type Values,
   type WriteKind,
 } from '../schema/catalog.ts';
-import type { ListSelection } from '../schema/list-spec.ts';
+import { specOf, type ListSelection } from '../schema/list-spec.ts';
 import { underAllNames, coerce, coerceElements, withDefaults } from '../schema/values.ts';
 
-/** One field of a pending mutation. It is stored as JSON, so its property names are part of the outbox format. */
+/** One record of a pending mutation. It is stored as JSON, so its property names are part of the outbox format. */
 export interface RecordEdit {
   readonly kind: WriteKind;
-  readonly model: string;
+  /** Empty until the client knows which model an upsert or a batch belongs to. */
+  model: string;
   readonly id: string;
   readonly input: Values;
+  /** The response key of its field. Earlier releases did not store it, and had one edit for each field. */
+  readonly key?: string;
+  /** Set once a batch has written this record or refused it with `error`, while other records are retried. */
+  isSettled?: true;
+  error?: GraphQLFormattedError | undefined;
   /** The device's time of the edit, which stands in for the gateway's. Earlier releases did not store it. */
   readonly madeAt?: string | undefined;
   /**
@@ -92,8 +99,9 @@ export class PendingEdits implements ValueType<Values> {
     return coerce(model, type, input) === draftTime || isSelection(model, type, input, view[name]);
   }
 
-  hasEdits({ collection, id }: RecordState<Values>): boolean {
-    return this.#byRecord.has(recordKey(collection, id));
+  hasEdits({ collection, id }: RecordState<Values>, kind?: WriteKind): boolean {
+    const edits = this.#byRecord.get(recordKey(collection, id)) ?? [];
+    return edits.some((edit) => edit.kind === (kind ?? edit.kind));
   }
 
   /** Returns whether a gateway may already have applied a pending edit of a record. */
@@ -123,8 +131,11 @@ export class PendingEdits implements ValueType<Values> {
 
   /** Returns whether a record exists only through a queued creation. No gateway can say anything about it yet. */
   isDraft(model: string, id: unknown): boolean {
-    if (typeof id !== 'string' || this.#data().peek(model, id)?.value) return false;
-    return this.#byRecord.get(recordKey(model, id))?.some(({ kind }) => kind === 'create') ?? false;
+    if (typeof id !== 'string') return false;
+    const value = this.#data().peek(model, id)?.value;
+    const creates = ({ kind }: RecordEdit) =>
+      kind === 'create' || (kind === 'upsert' && value === null);
+    return !value && (this.#byRecord.get(recordKey(model, id))?.some(creates) ?? false);
   }
 
   /** Returns whether a list holds the children of a draft, by a relation in either direction. */
@@ -150,13 +161,40 @@ export class PendingEdits implements ValueType<Values> {
       const group = this.#byRecord.get(key) ?? [];
       this.#byRecord.set(key, group);
       group.push(edit);
-      if (edit.kind === 'create')
+      if (edit.kind === 'upsert' && !previous.has(key)) this.#findExistence(edit);
+      if (edit.kind === 'create' || (edit.kind === 'upsert' && group.length === 1))
         this.#draftTimes.set(this.#data().record(edit.model, edit.id), edit.madeAt);
     }
     this.#updateAttempts(new Set(edits));
     const data = this.#data();
     for (const [edit] of new Map([...previous, ...this.#byRecord]).values())
       if (edit) data.recordChanged(data.record(edit.model, edit.id));
+  }
+
+  /**
+   * An upsert's unknown record is absent if a complete list would have it whatever its mutable fields hold. Otherwise it
+   * is shown as a new one until it is read.
+   */
+  #findExistence(edit: RecordEdit): void {
+    const data = this.#data();
+    const model = this.#catalog().model(edit.model);
+    const record = data.record(edit.model, edit.id);
+    if (!model || record.value !== undefined) return;
+    const view = this.#withEdit(model, null, edit);
+    const { fields, derivedFrom = [] } = model.shape;
+    const unknown = fields.filter(
+      ({ name, storedAs = name, isImmutable }) =>
+        !derivedFrom.includes(storedAs) && !(isImmutable && name in edit.input),
+    );
+    const isAbsent = [...data.lists.values()].some((list) => {
+      const { selection, dependsOn } = specOf(list);
+      if (list.collection !== model.name || dependsOn || !list.isComplete || list.deniedAt > 0)
+        return false;
+      const filter = JSON.stringify(selection.filter);
+      return list.positionOf(view) && !unknown.some(({ name }) => filter.includes(`"${name}":`));
+    });
+    if (isAbsent) data.remove(record, { kind: 'cache', startedAt: 0 });
+    else data.doubt(record);
   }
 
   /** Pins the counters that these edits increment, just before they are first sent. */
@@ -170,7 +208,9 @@ export class PendingEdits implements ValueType<Values> {
         ? before.get(key)
         : this.#data().record(edit.model, edit.id).value;
       const names = countersOf(model, edit);
-      edit.counters = Object.fromEntries(names.map((name) => [name, record?.[name]]));
+      const isNew = record === null && edit.kind === 'upsert';
+      const base = isNew ? withDefaults(model, model.shape.fields, {}) : record;
+      edit.counters = Object.fromEntries(names.map((name) => [name, base?.[name]]));
       const after = this.#withEdit(model, record, edit);
       before.set(key, after);
       this.#attempts.set(edit, {
@@ -197,6 +237,17 @@ export class PendingEdits implements ValueType<Values> {
   #withEdit(model: Model, record: View, edit: RecordEdit): View {
     if (edit.kind === 'delete') return null;
     if (edit.kind === 'create') return record ?? created(model, edit, this.#author);
+    if (!record && edit.kind === 'upsert') {
+      const isChange = (name: string) =>
+        model.shape.fields.some((one) => one.name === name && one.merge);
+      const input = Object.fromEntries(
+        Object.entries(edit.input).filter(([name]) => !isChange(name)),
+      );
+      return this.#withEdit(model, created(model, { ...edit, input }, this.#author), {
+        ...edit,
+        counters: undefined,
+      });
+    }
     if (!record) return record;
     const input = underAllNames(model.shape.fields, edit.input);
     const changed = model.shape.fields.flatMap((field): [string, unknown][] => {
@@ -232,7 +283,7 @@ function latest(stored: unknown, madeAt: string | undefined): unknown {
 
 /** Returns the names of the counters that an edit increments. */
 export function countersOf(model: Model | undefined, { kind, input }: RecordEdit): string[] {
-  if (kind !== 'update') return [];
+  if (kind === 'create') return [];
   const fields = model?.shape.fields ?? [];
   const given = underAllNames(fields, input);
   return fields

@@ -100,6 +100,7 @@ export class ResponseReader {
       if (kind === 'get') this.#readGet(model, String(field.args['id']), node, this.#deps.kind);
       else if (spec?.isLookup) this.#readLookup(spec, node);
       else if (spec) this.#readConnection(spec, node);
+      else if (root.isBatch) this.#readBatch(model, node);
       else this.#readHolder(model, node, kind === 'feed');
     }
   }
@@ -109,6 +110,15 @@ export class ResponseReader {
     const error = this.#errorAt(node.path);
     if (error ? isDenial(error) : node.value === null)
       this.#remove(model, id, undefined, error ? 'quorum' : kind);
+  }
+
+  /** A result with an error has no record, which does not mean that the record is absent. */
+  #readBatch(model: Model, node: Node): void {
+    const outcomes = outcomeRowsOf(node.value);
+    for (const field of named(node.fields, 'results'))
+      for (const [at, item] of itemsOf(childOf(node, field)).entries())
+        if (field.key !== outcomesKey && outcomes[at]?.error === null)
+          this.#readHolder(model, item, false);
   }
 
   /** Reads a mutation's payload or an event. */
@@ -296,6 +306,19 @@ export class ResponseReader {
       (error) => path.every((step, at) => error.path?.[at] === step) && test(error),
     );
   }
+}
+
+/** The alias of `results` that a gateway adds to a batch, if the request asks for whole records. */
+export const outcomesKey = 'quorate_outcomes';
+
+interface OutcomeRow {
+  readonly index: number;
+  readonly id: string | null;
+  readonly error: (Values & { readonly message: string }) | null;
+}
+
+export function outcomeRowsOf(payload: unknown): readonly OutcomeRow[] {
+  return (membersOf(payload)[outcomesKey] ?? []) as OutcomeRow[];
 }
 
 /** By the response key of a root field. See `noteDigests`. */

@@ -374,23 +374,30 @@ export class Summaries {
 
   /** Returns whether it has added the record. An update or a deletion does not say what an unread record was. */
   #addToBasis(list: ModelList, record: ModelRecord): boolean {
-    const { basis, assumed, readAt } = this.#stateOf(list);
+    const { basis, assumed, edited, readAt } = this.#stateOf(list);
     if (basis.has(record)) return false;
-    const from = this.#basisOf(list, record);
+    const from = this.#isUncounted(list, record) ? null : this.#basisOf(list, record);
     // An event does not say whether the read has seen its change.
     const reportedAt = from ? record.reportedAt : (list.departures.get(record.id) ?? 0);
-    if (list.isLive && list.edge && reportedAt > readAt) return false;
+    if ((list.isLive || edited.has(record)) && list.edge && reportedAt > readAt) return false;
     if (from === undefined) return false;
     basis.set(record, from);
     if (!this.#isProven(list, record)) assumed.add(record);
     return true;
   }
 
+  /** An upsert shows a record that may exist already. A summary cannot include it if all of its records are known. */
+  #isUncounted(list: ModelList, record: ModelRecord): boolean {
+    if (record.value !== undefined || !this.#deps.data.view(record)) return false;
+    return this.#stateOf(list).allRows !== undefined || baseOf(list)['totalCount'] === 0;
+  }
+
   /** Returns whether the last read has seen a record in a state that this client knows. */
   #isProven(list: ModelList, record: ModelRecord): boolean {
     const { edits } = this.#deps;
     const { readAt, reports, unchanged } = this.#stateOf(list);
-    if (edits.isDraft(record.collection, record.id)) return true;
+    if (edits.isDraft(record.collection, record.id) && !edits.hasEdits(record, 'upsert'))
+      return true;
     const report = reports.get(record);
     if (report !== undefined) {
       const sent = edits

@@ -9,7 +9,7 @@ import {
 } from '../schema/catalog.ts';
 import { named, type Selected } from './selections.ts';
 
-type Role = 'record' | 'connection' | 'edge' | 'payload' | 'event';
+type Role = 'record' | 'connection' | 'edge' | 'payload' | 'batch' | 'event';
 
 /** The generated type that a field has. */
 interface Scope {
@@ -25,6 +25,7 @@ const rootRoles: Readonly<Record<RootField['kind'], Role>> = {
   create: 'payload',
   update: 'payload',
   delete: 'payload',
+  upsert: 'payload',
 };
 
 /** Fields by name, each with the fields below it. */
@@ -67,7 +68,7 @@ export class WholeRecords {
       const root = this.#catalog().root(operation, field.name);
       return this.#complete(
         field,
-        root && { role: rootRoles[root.kind], model: root.model },
+        root && { role: root.isBatch ? 'batch' : rootRoles[root.kind], model: root.model },
         aliases,
       );
     });
@@ -83,6 +84,7 @@ export class WholeRecords {
   }
 
   #scopeOf({ role, model }: Scope, name: string): Scope | undefined {
+    if (role === 'batch') return name === 'results' ? { role: 'payload', model } : undefined;
     if (role === 'connection' && name === 'edges') return { role: 'edge', model };
     const holder = { connection: 'nodes', edge: 'node' }[role as string] ?? model.names.one;
     if (role !== 'record') return name === holder ? { role: 'record', model } : undefined;
@@ -100,6 +102,7 @@ export class WholeRecords {
 
 function additionsTo({ role, model }: Scope): Tree {
   if (role === 'connection') return [['nodes'], ['pageInfo', pageInfo]];
+  if (role === 'batch') return leaves('results');
   if (role === 'edge') return leaves('cursor', 'node');
   if (role === 'event') return leaves('id', 'revision', model.names.one);
   if (role === 'payload')

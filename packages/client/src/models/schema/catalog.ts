@@ -31,6 +31,8 @@ export interface Field {
   readonly bounds?: Pick<FieldCheck, 'min' | 'max'>;
   readonly check?: FieldCheck;
   readonly isImmutable?: true;
+  /** Set if the field has a READ rule, so that null may stand for a hidden value. */
+  readonly isPrivate?: true;
   readonly isCaseInsensitive?: true;
   readonly ignoresAccents?: true;
   readonly isSearchable?: true;
@@ -71,6 +73,8 @@ export interface Model {
     readonly fields: readonly Field[];
     readonly objects: Readonly<Record<string, readonly Field[]>>;
     readonly isGenerated?: true;
+    /** The stored names of the fields in `@generated(from:)`. */
+    readonly derivedFrom?: readonly string[];
     /** The stored name of the field whose hash starts each ID. */
     readonly partitionBy?: string;
   };
@@ -88,15 +92,20 @@ export interface Model {
     /** The root field of each unique index, by the index's name. */
     readonly lookups: Readonly<Record<string, string>>;
   };
+  /** The names of these mutations and of a batch's result type give way to names that are taken. Older gateways do not have them. */
+  readonly writeNames?: Readonly<
+    Record<'upsert' | 'createMany' | 'updateMany' | 'deleteMany' | 'result', string>
+  >;
 }
 
-export type WriteKind = 'create' | 'update' | 'delete';
+export type WriteKind = 'create' | 'update' | 'delete' | 'upsert';
 
 /** The meaning of a generated root field. */
 export interface RootField {
   readonly kind: 'get' | 'lookup' | 'list' | 'feed' | WriteKind;
   readonly model: Model;
   readonly index?: ModelIndex;
+  readonly isBatch?: true;
 }
 
 export interface CatalogData {
@@ -132,8 +141,13 @@ export class ModelCatalog implements CatalogData {
     const { one } = model.names;
     this.#roots.set(`query ${one}`, { kind: 'get', model });
     this.#roots.set(`subscription ${one}Changed`, { kind: 'feed', model });
-    for (const kind of ['create', 'update', 'delete'] as const)
+    const { writeNames } = model;
+    if (writeNames) this.#roots.set(`mutation ${writeNames.upsert}`, { kind: 'upsert', model });
+    for (const kind of ['create', 'update', 'delete'] as const) {
       this.#roots.set(`mutation ${kind}${model.name}`, { kind, model });
+      const many = writeNames?.[`${kind}Many`];
+      if (many) this.#roots.set(`mutation ${many}`, { kind, model, isBatch: true });
+    }
     for (const index of [undefined, ...model.indexes]) {
       const name = listFieldOf(model, index);
       this.#roots.set(`query ${name}`, { kind: 'list', model, ...(index && { index }) });

@@ -16,14 +16,14 @@ import {
  * Returns the separate updates of the record that `creation` creates, oldest first. It leaves out transactions, which
  * must not be applied in part.
  */
-export function updatesOf(creation: Update, later: readonly PendingMutation[]): Update[] {
+export function updatesOf(creation: PendingMutation, later: readonly PendingMutation[]): Update[] {
   const [created, ...others] = creation.edits;
-  if (created?.kind !== 'create' || others.length > 0) return [];
+  if (created?.kind !== 'create' || others.length > 0 || creation.hasBatch) return [];
   const isOwn = ({ kind, model, id }: RecordEdit): boolean =>
     kind === 'update' && model === created.model && id === created.id;
   return later
     .flatMap((mutation): readonly Update[] =>
-      mutation.isTransaction ? [] : (mutation.parts ?? [mutation]),
+      mutation.isTransaction || mutation.hasBatch ? [] : (mutation.parts ?? [mutation]),
     )
     .filter(({ edits }) => edits.length === 1 && edits.every(isOwn));
 }

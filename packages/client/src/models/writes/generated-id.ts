@@ -10,14 +10,14 @@ import {
   type Model,
 } from '../schema/catalog.ts';
 import { isDecimalType } from '../schema/decimal.ts';
-import { coerce } from '../schema/values.ts';
+import { coerce, withDefaults } from '../schema/values.ts';
 import { partitionPrefix } from './partition-prefix.ts';
 
 export interface Creation {
   /** The JSON text of `[iss, sub]` for a signed-in USER, and otherwise empty. */
   readonly user: string;
   readonly idempotencyKey: string;
-  /** The field's response key, if it is part of a transaction. */
+  /** The field's response key, if it is part of a transaction. A batch adds the record's position. */
   readonly alias: string | undefined;
   /** The input as it is sent, so without Date objects or undefined members. */
   readonly input: unknown;
@@ -27,6 +27,7 @@ const uuidV7 = /^([\da-f]{8})-([\da-f]{4})-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{
 
 export function generatedId(model: Model, creation: Creation): string {
   const { user, idempotencyKey, alias, input } = creation;
+  if (model.shape.derivedFrom) return derivedId(model, creation);
   const { id: _id, ...fields } = membersOf(input);
   const text = recordText(model, model.shape.fields, fields);
   const hashed = JSON.stringify([user, keyspaceOf(model), idempotencyKey, alias, text]);
@@ -35,6 +36,18 @@ export function generatedId(model: Model, creation: Creation): string {
   const time = uuidV7.exec(idempotencyKey)?.slice(1).join('').toLowerCase();
   return `${prefix}${time ?? digest.slice(-12)}-${digest.slice(0, 32)}`;
 }
+
+function derivedId(model: Model, { input, user }: Creation): string {
+  const { fields, derivedFrom = [] } = model.shape;
+  const record = withDefaults(model, fields, membersOf(input));
+  const values = derivedFrom.map((stored) => {
+    const field = fields.find(({ name, storedAs = name }) => storedAs === stored);
+    return field && (record[field.name] ?? subOf(user));
+  });
+  return prefixOf(model, record, user) + digestOf(JSON.stringify(values)).slice(0, 32);
+}
+
+const subOf = (user: Creation['user']) => (user ? (JSON.parse(user) as unknown[])[1] : undefined);
 
 /** `crypto.subtle` is asynchronous, and is missing on pages without TLS. */
 export function digestOf(text: string): string {
@@ -53,7 +66,7 @@ export function prefixOf(model: Model, input: unknown, user: Creation['user']): 
     if (typeof value === 'string') return partitionPrefix(value);
   }
   const field = fields.find(({ name, storedAs = name }) => storedAs === partitionBy);
-  const [, sub] = field?.setTo && user ? (JSON.parse(user) as unknown[]) : [];
+  const sub = field?.setTo && subOf(user);
   return typeof sub === 'string' ? partitionPrefix(sub) : '';
 }
 

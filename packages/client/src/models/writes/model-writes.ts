@@ -15,13 +15,26 @@ import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
 import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { amendCreation, updatesOf } from './amend-creation.ts';
+import {
+  afterPartialWrite,
+  joinResponses,
+  openFailure,
+  outcomesOf,
+  settle,
+  unqueuedError,
+  withOutcomes,
+  withoutSettled,
+  withUnseenRefusals,
+} from './batch-results.ts';
 import { combineUpdates } from './combine.ts';
 import { ownRequest, sendEither } from './own-request.ts';
 import {
   editsOf,
   isQueueable,
+  mutationFormat,
   planMutation,
   typedFieldsOf,
+  writtenFields,
   type PendingMutation,
   type Update,
 } from './pending-mutation.ts';
@@ -99,6 +112,8 @@ export class ModelWrites {
   readonly #amendedAfter = new WeakMap<PendingMutation, Error>();
   /** The IDs that have changed after the application saw them. It may still hold the old ones. */
   readonly #renamings: Renaming[] = [];
+  /** The joined responses of each batch that still has records to retry. */
+  readonly #partial = new WeakMap<PendingMutation, Response>();
   readonly #order: SendOrder;
 
   constructor(deps: QueueDeps, models: UserModels) {
@@ -110,12 +125,7 @@ export class ModelWrites {
         models.catalog.model(model) && { value: models.data.peek(model, id)?.value },
     });
     this.queue = new Queue<PendingMutation, Response>(deps, {
-      format: {
-        // Versions 1 and 4 belong to the hooks. Earlier releases would ignore `api` (5) or drop `rest` (3).
-        versions: [2, 3, 5],
-        versionOf: ({ api, rest }) => (api ? 5 : rest?.length ? 3 : 2),
-        storedForm: (mutation) => mutation,
-      },
+      format: mutationFormat,
       mustFollow: (mutation, earlier) => this.#order.mustFollow(mutation, earlier),
       send: (mutation) => this.#send(mutation),
       yieldsTurn: (error, mutation) => {
@@ -123,7 +133,12 @@ export class ModelWrites {
         if (yields) this.#order.defer(mutation);
         return yields;
       },
-      isTemporary: (error, mutation) => this.#isTemporary(error, mutation),
+      isTemporary: (error, mutation) => {
+        if (mutation.hasFilter && CombinedGraphQLErrors.is(error)) return false;
+        const isTemporary = this.#isTemporary(error, mutation);
+        if (isTemporary) this.failFiltered(error);
+        return isTemporary && !mutation.hasFilter;
+      },
       onRestored: () => this.#show(),
       onRemoved: (mutation, error) => {
         if (error && !this.#custom.has(mutation)) this.#noteRejection(editsOf(mutation), error);
@@ -140,6 +155,9 @@ export class ModelWrites {
     if (joined) return joined;
     const refusal = this.queue.refusal({});
     if (refusal) return Promise.reject(refusal);
+    const isBlocked = this.#deps.outbox.state.isOffline && this.queue.writes.length > 0;
+    if (planned.hasFilter && (isBlocked || !hasNetwork()))
+      return Promise.reject(unqueuedError(planned));
     const mutation = isQueueable(this.#models.catalog, request)
       ? planned
       : { ...planned, original: { text: print(request.query), variables: request.variables } };
@@ -148,8 +166,14 @@ export class ModelWrites {
     this.queue.add(mutation).then(part.resolve, part.reject);
     this.#show();
     for (const { kind, model, id } of mutation.edits)
-      if (kind === 'create') reportId(context, id, { model });
+      if (kind === 'create' || kind === 'upsert') reportId(context, id, { model });
     return part.outcome;
+  }
+
+  /** Fails the mutations with `where`, which would otherwise have to wait for a gateway or for their user. */
+  failFiltered(cause?: unknown): void {
+    for (const mutation of this.queue.writes)
+      if (mutation.hasFilter) this.queue.fail(mutation, unqueuedError(mutation, cause));
   }
 
   #plan({ request, context }: MutationCall): PendingMutation {
@@ -158,8 +182,11 @@ export class ModelWrites {
     const variables = withoutReadOnlyMembers(models, current);
     const draftIds = renamed(draftIdsOf(context), this.#renamings);
     const planned = planMutation({ ...request, variables }, context['headers'], draftIds);
+    const typed = typedFieldsOf(models, request);
+    if (writtenFields(request).some(({ args }, at) => typed[at] && args['where']))
+      planned.hasFilter = true;
     // With a custom field, the mutation is sent once and unchanged, so its effect cannot be predicted.
-    if (typedFieldsOf(models, request).includes(false)) planned.edits = [];
+    if (typed.includes(false)) planned.edits = [];
     const fitted = fitIds(models.catalog, models.author.id, planned);
     // The second pass reaches the IDs that are literals of the document.
     const renamings = [...this.#renamings, ...(fitted?.renamings ?? [])];
@@ -174,7 +201,7 @@ export class ModelWrites {
 
   /** Adds an update to the last mutation if that has to wait anyway. Passing other mutations could change their effect. */
   #join(next: PendingMutation, { context }: MutationCall): Promise<Response> | undefined {
-    const last = this.#joinable();
+    const last = next.hasBatch ? undefined : this.#joinable();
     const callers = last && this.#callers.get(last);
     if (!callers || callers.isSealed || callers.parts.length >= maxParts) return undefined;
     if (!sameContext(callers.first.context, context)) return undefined;
@@ -198,14 +225,17 @@ export class ModelWrites {
     const { writes } = this.queue;
     const last = writes.at(-1);
     const waits = writes.length > 1 || this.#deps.outbox.state.isOffline;
-    return waits && !last?.original && !this.queue.refusal({ joinsAnother: true })
+    return waits &&
+      !last?.original &&
+      !last?.hasBatch &&
+      !this.queue.refusal({ joinsAnother: true })
       ? last
       : undefined;
   }
 
   #show(): void {
     this.#order.invalidate();
-    this.#models.edits.replace(this.queue.writes.flatMap(editsOf));
+    this.#models.edits.replace(this.queue.writes.flatMap(editsOf).filter(({ model }) => model));
     this.#models.publish();
   }
 
@@ -219,14 +249,21 @@ export class ModelWrites {
     const request = original && { query: parse(original.text), variables: original.variables };
     const seemsCustom = () =>
       request !== undefined &&
-      (mutation.edits.length === 0 || !isQueueable(this.#models.catalog, request));
+      ((mutation.edits.length === 0 && !mutation.hasFilter) ||
+        !isQueueable(this.#models.catalog, request));
     const isUnknown = !source.current || source.hasExtension === undefined;
     if (isUnknown || seemsCustom() || (isOffline && mutation.uncertainSince === undefined))
       await source.refresh();
     const callers = this.#callers.get(mutation);
     if (callers) callers.isSealed = true;
     if (request && seemsCustom()) return this.#sendCustom(mutation, request);
-    return this.#sendParts(mutation, callers);
+    return this.#sendParts(mutation, callers).catch((error: unknown) => {
+      throw this.#isRetried(error, mutation) ? error : afterPartialWrite(error, mutation);
+    });
+  }
+
+  #isRetried(error: unknown, mutation: PendingMutation): boolean {
+    return this.#isTemporary(error, mutation) || this.#mustWaitForEarlier(error, mutation);
   }
 
   #isTemporary(error: unknown, mutation: PendingMutation): boolean {
@@ -274,8 +311,8 @@ export class ModelWrites {
 
   /** Returns false if the error concerns the whole mutation. Otherwise, its next part is sent alone. */
   #failPart(mutation: PendingMutation, error: unknown): boolean {
-    if (!(error instanceof Error) || this.#isTemporary(error, mutation)) return false;
-    if (!this.queue.outcomeOf(mutation) || this.#mustWaitForEarlier(error, mutation)) return false;
+    if (!(error instanceof Error) || this.#isRetried(error, mutation)) return false;
+    if (!this.queue.outcomeOf(mutation)) return false;
     // One update may be invalid, or a rule may allow only the single steps.
     if (mutation.parts) return mutation.uncertainSince === undefined;
     if (!mutation.rest?.length) return false;
@@ -301,11 +338,11 @@ export class ModelWrites {
       } catch (error) {
         if (waitsAlone(error)) this.#stall(mutation);
         const correction = correctionOf(error, mutation);
-        // A gateway corrects one creation at a time.
+        // A gateway corrects one field at a time.
         if (correction && corrections++ < mutation.edits.length) {
           models.author.correct(correction.user);
           reachable = reachableEdits(correction, mutation);
-          const corrected = { request: mutation, renamings: [correction] };
+          const corrected = { request: mutation, renamings: correction.renamings };
           await this.#changeIds(mutation, corrected, reachable);
           continue;
         }
@@ -376,6 +413,7 @@ export class ModelWrites {
   /** Throws if an attempt with an unknown outcome may have created the record. Another ID would create it twice. */
   async #checkUnapplied({ model, from: id }: Renaming): Promise<void> {
     const { catalog, transport, user } = this.#models;
+    if (catalog.model(model)?.shape.derivedFrom) return;
     const field = catalog.model(model)?.names.one;
     const query = parse(
       `query QuorateExists($id: ID!) { record: ${field}(id: $id, consistency: ALL) { id } }`,
@@ -395,10 +433,12 @@ export class ModelWrites {
   #transmit(mutation: PendingMutation, otherApi?: Api): Promise<() => Response> {
     const models = this.#models;
     const { catalog, data, transport } = models;
-    const { edits, headers, isTransaction } = mutation;
+    const { headers, isTransaction } = mutation;
+    const edits = mutation.edits.filter(({ isSettled }) => !isSettled);
     if (mutation.uncertainSince === undefined) models.edits.pinCounters(edits);
-    const query = parse(mutation.text);
+    const query = withOutcomes(catalog, parse(mutation.text));
     const variables = withoutTypenames(catalog, { query, variables: mutation.variables });
+    let isAtomic = isTransaction || writtenFields({ query, variables }).length === 1;
     return this.queue.transmit(mutation, {
       isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
       send: async ({ quorateOnRetry }) => {
@@ -419,25 +459,46 @@ export class ModelWrites {
           own: ownRequest(stored, mutation),
           hasExtension: models.source.hasExtension === true,
         };
-        const response = await sendEither(forms, (request) =>
-          exchange(transport, otherApi ? request : models.extend(request), context),
-        );
+        const response = await sendEither(forms, (form) => {
+          const request = withoutSettled(form, mutation.edits);
+          return exchange(transport, otherApi ? request : models.extend(request), context);
+        });
         const cause = isUntrusted(response) ? this.#amendedAfter.get(mutation) : undefined;
         if (!response.data) throw cause ?? errorsOf(response);
-        return () => {
-          if (otherApi) return response;
-          if (extensionOf(response)) models.accept(stored, response, { kind: 'write', startedAt });
-          else transport.refetchQueries();
-          return response;
+        const outcomes = outcomesOf(
+          response,
+          mutation.edits,
+          (error) => !mutation.hasFilter && this.#isRetried(error, mutation),
+        );
+        const apply = (): Response => {
+          if (!otherApi && extensionOf(response))
+            models.accept(stored, response, { kind: 'write', startedAt });
+          else if (!otherApi) transport.refetchQueries();
+          settle(outcomes, (edit, error) => this.#noteRejection([edit], error));
+          return joinResponses(stored, this.#partial.get(mutation), response);
         };
+        const failure = openFailure(outcomes);
+        if (!failure) return () => this.#report(mutation, stored, apply());
+        this.#partial.set(mutation, apply());
+        this.#show();
+        // Without the extension, the next attempt repeats the records that have been written.
+        isAtomic &&= extensionOf(response) !== undefined;
+        await this.queue.save(mutation);
+        throw failure;
       },
       // Without `@transaction`, the fields before the one that failed have been applied.
-      wroteNothing: (error) =>
-        wasRefused(error) || (wroteNothing(error) && (edits.length === 1 || isTransaction)),
+      wroteNothing: (error) => wasRefused(error) || (wroteNothing(error) && isAtomic),
       onUnapplied() {
         for (const edit of edits) edit.counters = undefined;
       },
     });
+  }
+
+  /** The outbox reports refused records too, because the caller may be gone or may only wait for a rejection. */
+  #report({ edits }: PendingMutation, request: Request, response: Response): Response {
+    const errors = edits.flatMap(({ error }) => error ?? []);
+    if (errors.length > 0) this.#deps.outbox.report(errorsOf({ errors }));
+    return withUnseenRefusals(request, response);
   }
 
   /** A custom mutation has no idempotency key, so it gets a single attempt. */

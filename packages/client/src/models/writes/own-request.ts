@@ -24,7 +24,7 @@ type Owner = FieldNode | DirectiveNode;
 type Members = Record<string, unknown>;
 
 /** The arguments that the extension can supply. */
-const addable = ['idempotencyKey', 'expectedId'];
+const addable = ['idempotencyKey', 'expectedId', 'expectedIds'];
 
 /**
  * Returns the request that has the effect of `stored`. Returns undefined if the document has no variable for a value that
@@ -69,7 +69,7 @@ function express(
   { variables, sharesInput }: { variables: Members; sharesInput: boolean },
 ): Values | undefined {
   const { id, ...input } = membersOf(wanted['input']);
-  const inputNode = inputNodeOf(node);
+  const inputNode = inputNodeOf(node, 'input');
   // `input: { id: $id }` may require its variable, even if the ID is `@generated`.
   const shownId = inputNode?.kind === Kind.OBJECT ? (id ?? wanted['expectedId']) : id;
   if (inputNode) assign(inputNode, { ...input, ...(!sharesInput && { id: shownId }) }, variables);
@@ -109,8 +109,9 @@ export function asWritten(value: unknown, node: ValueNode | undefined): unknown 
   );
 }
 
-export function inputNodeOf(owner: Owner | undefined): ValueNode | undefined {
-  return owner?.arguments?.find(({ name }) => name.value === 'input')?.value;
+export function inputNodeOf(owner: Owner | undefined, argument?: 'input'): ValueNode | undefined {
+  const names = argument ? [argument] : ['input', 'inputs'];
+  return owner?.arguments?.find(({ name }) => names.includes(name.value))?.value;
 }
 
 function ownersOf(request: Request): Map<string, Owner> {

@@ -16,6 +16,7 @@ import { getMainDefinition } from '@apollo/client/utilities';
 import type { Api } from '../../endpoints.ts';
 import { parseExact } from '../../exact-json.ts';
 import { builtInMutations } from '../../links/built-in-fields.ts';
+import type { JournalFormat } from '../../outbox/journal.ts';
 import { randomId } from '../../random-id.ts';
 import { nextCreatedAt, type Queued } from '../../sync/queue.ts';
 import type { RecordEdit } from '../data/edits.ts';
@@ -37,6 +38,9 @@ export interface PendingMutation extends Queued, Update {
   /** The application's `context.headers` that choose a consistency level. Others may hold credentials. */
   readonly headers: Values;
   readonly isTransaction: boolean;
+  readonly hasBatch?: true;
+  /** Set if a batch has `where`. Such a mutation is neither stored nor retried later, when other records would match. */
+  hasFilter?: true;
   /** The endpoint whose names the document uses. Default: `main`. */
   readonly api?: Api;
   /** The updates that this request combines. They are sent one by one if a gateway rejects the combination. */
@@ -59,8 +63,32 @@ export interface Update {
 
 export const mutationIdPrefix = 'mutation/';
 
+/** Versions 1 and 4 belong to the hooks. Earlier releases would drop `rest` (3), ignore `api` (5) or misread the edits (6). */
+export const mutationFormat: JournalFormat<PendingMutation> = {
+  versions: [2, 3, 5, 6],
+  versionOf({ hasBatch, edits, api, rest }) {
+    if (hasBatch || edits.some(({ kind }) => kind === 'upsert')) return 6;
+    return api ? 5 : rest?.length ? 3 : 2;
+  },
+  storedForm: (mutation) => (mutation.hasFilter ? undefined : mutation),
+};
+
+/** Returns the edits that are still pending. */
 export function editsOf({ edits, rest = [] }: PendingMutation): RecordEdit[] {
-  return [...edits, ...rest.flatMap((part) => part.edits)];
+  return [...edits.filter(({ isSettled }) => !isSettled), ...rest.flatMap((part) => part.edits)];
+}
+
+/** Returns the root fields of a stored request, each with its edits. */
+export function editedFields({ text, variables, edits }: Update, query = parse(text)) {
+  return writtenFields({ query, variables }).map((field, index) => ({
+    ...field,
+    edits: edits.filter(({ key }, at) => (key === undefined ? at === index : key === field.key)),
+  }));
+}
+
+/** Tests the arguments, because `createTasks` may also be the single creation of a model `Tasks`. */
+export function isBatch({ arguments: args = [] }: FieldNode): boolean {
+  return args.some(({ name }) => ['inputs', 'ids', 'where'].includes(name.value));
 }
 
 export function transactionOf(query: DocumentNode): DirectiveNode | undefined {
@@ -78,9 +106,11 @@ export function isQueueable(catalog: ModelCatalog, request: Request): boolean {
   return fields.length > 0 && fields.every(({ name }) => catalog.root('mutation', name));
 }
 
-const generatedName = /^(create|update|delete)([A-Z].*)$/;
+const generatedName = /^(create|update|delete|upsert)([A-Z].*)$/;
 const payloadFields = ['__typename', 'id', 'revision', 'writeId', 'receipt', 'session'];
 const writeArguments = ['id', 'input', 'expectedId', 'context', 'ttlSeconds'];
+const batchFields = ['__typename', 'count', 'results', 'receipt', 'session'];
+const batchArguments = ['inputs', 'ids', 'where', 'input', 'expectedIds', 'atMost', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
 
 /**
@@ -91,20 +121,25 @@ export function typedFieldsOf(
   { catalog, source, api }: Pick<UserModels, 'catalog' | 'source' | 'api'>,
   request: Request,
 ): boolean[] {
-  const isGenerated = ({ name, args, fields: selected }: Selected): boolean => {
+  const isGenerated = ({ name, node, args, fields: selected }: Selected): boolean => {
     if (catalog.root('mutation', name)) return true;
     if (source.isCustom(name)) return false;
     const [, kind, model] = generatedName.exec(name) ?? [];
     if (model === undefined || (api === 'main' && builtInMutations.includes(name))) return false;
-    const isPayload = (field: Selected) =>
-      payloadFields.includes(field.name.replace(/_$/, '')) ||
-      field.name.toLowerCase() === model.toLowerCase();
-    return (
-      'id' in args === (kind !== 'create') &&
-      'input' in args === (kind !== 'delete') &&
-      Object.keys(args).every((arg) => [...writeArguments, ...requestArguments].includes(arg)) &&
+    const hasOnly = (own: string[], isPayload: (field: string) => boolean) =>
+      Object.keys(args).every((arg) => [...own, ...requestArguments].includes(arg)) &&
       selected.length > 0 &&
-      selected.every(isPayload)
+      selected.every((field) => isPayload(field.name));
+    if (isBatch(node)) return hasOnly(batchArguments, (field) => batchFields.includes(field));
+    return (
+      (kind === 'upsert' || 'id' in args === (kind !== 'create')) &&
+      'input' in args === (kind !== 'delete') &&
+      hasOnly(
+        writeArguments,
+        (field) =>
+          payloadFields.includes(field.replace(/_$/, '')) ||
+          field.toLowerCase() === model.toLowerCase(),
+      )
     );
   };
   return writtenFields(request).map(isGenerated);
@@ -126,21 +161,17 @@ export function planMutation(
   const fields = writtenFields({ query: request.query, variables });
   const mutationId = mutationIdPrefix + randomId();
   const madeAt = new Date().toISOString();
-  const edits = fields.map(({ name, key, args, node }): RecordEdit => {
-    const [, prefix, model = ''] = generatedName.exec(name) ?? [];
+  const edits = fields.flatMap((field): RecordEdit[] => {
+    const { name, key, node } = field;
+    const [, prefix, suffix = ''] = generatedName.exec(name) ?? [];
     const kind = prefix as WriteKind;
-    const input = inputOf(node, variables);
-    const given = (kind === 'create' ? (input['id'] ?? args['expectedId']) : args['id']) as
-      | string
-      | number
-      | null
-      | undefined;
-    const id = String(given ?? timeOrderedId(idSeedOf(mutationId, key)));
+    // `fitIds` finds the model of an upsert or a batch, whose name may have given way.
+    const model = kind === 'upsert' || isBatch(node) ? '' : suffix;
     if (!transaction) bindings.addKey(node, key, kind === 'create' ? timeOrderedKey : randomId);
-    const isDraft = (given ?? undefined) === undefined || draftIds.includes(id);
-    if (kind === 'create' && isDraft && args['input'])
-      bindings.set(key, 'input', `Create${model}Input!`, { ...input, id });
-    return { kind, model, id, input: JSON.parse(JSON.stringify(input)) as Values, madeAt };
+    const plan = { kind, model, key, bindings, draftIds, seed: idSeedOf(mutationId, key) };
+    const args = exactArguments(node, variables);
+    const targets = isBatch(node) ? planBatch(args, plan) : [planRecord(args, plan)];
+    return targets.map((target) => ({ ...target, kind, model, key, madeAt }));
   });
   const levels = Object.entries(membersOf(headers)).filter(
     ([name]) => name.toLowerCase() === 'quorate-consistency',
@@ -153,8 +184,59 @@ export function planMutation(
     variables: bindings.variables,
     headers: Object.fromEntries(levels),
     isTransaction: transaction !== undefined,
+    ...(fields.some(({ node }) => isBatch(node)) && { hasBatch: true }),
     edits,
   };
+}
+
+interface FieldPlan {
+  readonly kind: WriteKind;
+  readonly model: string;
+  readonly key: string;
+  readonly bindings: Bindings;
+  readonly draftIds: readonly string[];
+  readonly seed: string;
+}
+
+type Target = Pick<RecordEdit, 'id' | 'input'>;
+
+const rounded = (input: unknown) => JSON.parse(JSON.stringify(membersOf(input))) as Values;
+export const itemsOf = (list: unknown): unknown[] => [list ?? []].flat();
+
+/** Returns a record's ID, and whether the client may replace it. */
+function idOf(given: unknown, { draftIds, seed }: FieldPlan) {
+  if (given === undefined || given === null) return { id: timeOrderedId(seed), isDraft: true };
+  const id = typeof given === 'string' ? given : JSON.stringify(given);
+  return { id, isDraft: draftIds.includes(id) };
+}
+
+function planRecord(args: Values, plan: FieldPlan): Target {
+  const { kind, model, key, bindings } = plan;
+  const input = membersOf(args['input']);
+  const { id, isDraft } = idOf(
+    (kind === 'create' ? input : args)['id'] ?? args['expectedId'],
+    plan,
+  );
+  if (kind === 'create' && isDraft && args['input'])
+    bindings.set(key, 'input', `Create${model}Input!`, { ...input, id });
+  if (kind === 'upsert' && isDraft && !('id' in args)) bindings.set(key, 'expectedId', 'ID', id);
+  return { id, input: rounded(input) };
+}
+
+function planBatch(args: Values, plan: FieldPlan): Target[] {
+  if (args['where']) return [];
+  const input = rounded(args['input']);
+  if (plan.kind !== 'create')
+    return itemsOf(args['ids']).map((id) => ({ id: idOf(id, plan).id, input }));
+  const given = itemsOf(args['expectedIds']);
+  const records = itemsOf(args['inputs']).map((one, at) => ({
+    ...idOf(membersOf(one)['id'] ?? given[at], { ...plan, seed: `${plan.seed}.${at}` }),
+    input: rounded(one),
+  }));
+  const expected = records.map(({ id, isDraft }, at) => (isDraft ? id : (given[at] ?? null)));
+  if (records.some(({ isDraft }) => isDraft))
+    plan.bindings.set(plan.key, 'expectedIds', '[ID]', expected);
+  return records.map(({ isDraft: _isDraft, ...target }) => target);
 }
 
 /** Returns a field's input as plain JSON, with every digit of its numbers. */
@@ -255,7 +337,7 @@ export class Bindings {
       Directive: (node) =>
         node.name.value === 'transaction' ? this.#bind(node, transactionKey) : undefined,
       Field: (node) =>
-        /^(create|update|delete)/.test(node.name.value) && isWrite(node)
+        generatedName.test(node.name.value) && isWrite(node)
           ? this.#bind(node, (node.alias ?? node.name).value)
           : undefined,
     });
@@ -303,6 +385,7 @@ export class Bindings {
 }
 
 /** Distinguishes a root field from a record's field with the same response key, such as `created`. */
-function isWrite({ arguments: args = [] }: FieldNode): boolean {
-  return args.some(({ name }) => name.value === 'id' || name.value === 'input');
+function isWrite(node: FieldNode): boolean {
+  const names = (node.arguments ?? []).map(({ name }) => name.value);
+  return isBatch(node) || names.includes('id') || names.includes('input');
 }

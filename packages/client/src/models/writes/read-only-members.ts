@@ -10,9 +10,11 @@ import {
   type Field,
   type Model,
   type Relation,
+  type RootField,
   type Values,
 } from '../schema/catalog.ts';
 import { specOf } from '../schema/list-spec.ts';
+import { inputNodeOf } from './own-request.ts';
 
 interface Known {
   readonly catalog: ModelCatalog;
@@ -31,8 +33,9 @@ export function withoutReadOnlyMembers(known: Known, request: Request): Values {
   for (const { name, node, args } of selectedFields({ query: request.query, variables })) {
     const root = known.catalog.root('mutation', name);
     const input = node.arguments?.find((argument) => argument.name.value === 'input')?.value;
-    if (root?.kind !== 'update' || input?.kind !== Kind.VARIABLE) continue;
-    const names = changedMembers(known, root.model, String(args['id']), membersOf(args['input']));
+    if (!root || root.kind === 'create' || root.isBatch || input?.kind !== Kind.VARIABLE) continue;
+    const copy = membersOf(args['input']);
+    const names = changedMembers(known, root, String(args['id'] ?? copy['id']), copy);
     needed.set(input.name.value, [...(needed.get(input.name.value) ?? []), ...names]);
   }
   for (const [variable, names] of needed) {
@@ -43,9 +46,15 @@ export function withoutReadOnlyMembers(known: Known, request: Request): Values {
   return variables;
 }
 
-function changedMembers(known: Known, model: Model, id: string, input: Values): string[] {
+function changedMembers(
+  known: Known,
+  { model, kind }: RootField,
+  id: string,
+  input: Values,
+): string[] {
   return Object.keys(input).filter((name) => {
     const field = model.shape.fields.find((other) => other.name === name);
+    if (kind === 'upsert' && field?.isImmutable && !field.setTo) return true;
     // A counter or a set takes a change, such as `{ increment: 1 }`, and not its value.
     const isReadOnly = field?.setTo ?? field?.isImmutable ?? (field?.merge && input[name] !== null);
     return (field && !isReadOnly) || !isUnchanged(known, { model, id, copy: input }, name);
@@ -141,8 +150,7 @@ export function withoutTypenames(catalog: ModelCatalog, request: Request): Value
   };
   for (const { name, node } of selectedFields(request)) {
     const model = catalog.root('mutation', name)?.model;
-    const input = node.arguments?.find((argument) => argument.name.value === 'input');
-    if (model) walk(model, model.shape.fields, input?.value);
+    if (model) walk(model, model.shape.fields, inputNodeOf(node));
   }
   return variables;
 }

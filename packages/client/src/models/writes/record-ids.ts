@@ -1,6 +1,6 @@
 /** Keeps the IDs of queued creations acceptable to a gateway. */
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { parse, print } from 'graphql';
+import { Kind, parse, print } from 'graphql';
 import { parseExact } from '../../exact-json.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import { argumentsOf } from '../documents/selections.ts';
@@ -9,7 +9,11 @@ import { digestOf, generatedId, prefixOf } from './generated-id.ts';
 import { asWritten, inputNodeOf } from './own-request.ts';
 import {
   Bindings,
+  editedFields,
+  exactArguments,
+  isBatch,
   isBound,
+  itemsOf,
   transactionOf,
   writtenFields,
   type PendingMutation,
@@ -32,52 +36,75 @@ export interface Fitted {
 /**
  * Makes each creation whose ID the client chose send it as its model requires: as `expectedId` with `@generated`, and
  * otherwise as `input.id`, with the prefix of its partition. A push or a parent's new ID can change that while the
- * creation waits. Returns undefined if the request fits.
+ * creation waits. An upsert and a batch always send expected IDs, and their edits get their model here. Returns undefined if the request fits.
  */
 export function fitIds(catalog: ModelCatalog, user: string, update: Update): Fitted | undefined {
   const { variables, edits } = update;
-  if (!edits.some(({ kind }) => kind === 'create')) return undefined;
+  const lacksModel = edits.some(({ model }) => !model);
+  if (!lacksModel && !edits.some(({ kind }) => kind === 'create')) return undefined;
   const query = parse(update.text, { noLocation: true });
   const transaction = transactionOf(query);
   const bindings = new Bindings(variables);
   const renamings: Renaming[] = [];
-  for (const [index, { key, node, args }] of writtenFields({ query, variables }).entries()) {
-    const edit = edits[index];
-    if (edit?.kind !== 'create' || !isBound(node, 'input')) continue;
-    const model = catalog.model(edit.model);
+  for (const [index, field] of editedFields(update, query).entries()) {
+    const { key, name, node } = field;
+    const model = catalog.root('mutation', name)?.model;
     if (!model) continue;
-    const isGenerated = model.shape.isGenerated === true;
-    // The input may name a record that an earlier field creates, and the hash must cover that record's final ID.
-    const { id: _id, ...input } = renamed(membersOf(args['input']), renamings);
-    const chosen = chosenId(model, edit.id, { input, user });
-    if (isGenerated === isBound(node, 'expectedId') && chosen === edit.id) continue;
-    const type = `Create${model.name}Input!`;
-    bindings.set(key, 'input', type, isGenerated ? input : { ...input, id: edit.id });
-    if (!isGenerated) {
-      bindings.remove(key, 'expectedId');
-      renamings.push({ model: model.name, from: edit.id, to: chosen });
-      continue;
-    }
+    for (const edit of field.edits) edit.model = model.name;
+    const inputs = inputsOf(exactArguments(node, variables));
+    const written = ownInputs(update, index);
     const idempotencyKey = String(argumentsOf(transaction ?? node, variables)['idempotencyKey']);
-    const to = generatedId(model, {
-      user,
-      idempotencyKey,
-      alias: transaction && key,
-      input: asWritten(input, ownInput(update, index)),
-    });
-    bindings.set(key, 'expectedId', 'ID', to);
-    renamings.push({ model: model.name, from: edit.id, to });
+    for (const [at, { id: from }] of ownEdits(field)) {
+      // The input may name a record that an earlier field creates, and the hash must cover that record's final ID.
+      const { id: _id, ...input } = renamed(membersOf(inputs[at]), renamings);
+      const alias = [transaction ? key : [], isBatch(node) ? at : []].flat().join('.') || undefined;
+      const hash = () =>
+        generatedId(model, { user, idempotencyKey, alias, input: asWritten(input, written[at]) });
+      const to = fitId(field, from, { model, input, user, hash, bindings });
+      if (to !== from) renamings.push({ model: model.name, from, to });
+    }
   }
-  if (bindings.isEmpty) return undefined;
+  if (bindings.isEmpty && !lacksModel) return undefined;
   const text = print(bindings.applyTo(query));
-  return {
-    request: { text, variables: bindings.variables },
-    renamings: renamings.filter(({ from, to }) => from !== to),
-  };
+  return { request: { text, variables: bindings.variables }, renamings };
 }
 
-function ownInput({ text, source = text, variables }: Update, index: number) {
-  return inputNodeOf(writtenFields({ query: parse(source), variables })[index]?.node);
+const inputsOf = ({ input, inputs }: Values) => itemsOf(inputs ?? input);
+
+type EditedField = ReturnType<typeof editedFields>[number];
+
+/** Returns the edits of a field whose IDs are the client's and not the application's, with their positions. */
+function ownEdits({ node, args, edits }: EditedField): [number, RecordEdit][] {
+  return [...edits.entries()].filter(([at, { kind }]) => {
+    if (isBatch(node)) return isBound(node, 'expectedIds') && membersOf(args['expectedIds'])[at];
+    return isBound(node, kind === 'create' ? 'input' : 'expectedId');
+  });
+}
+
+interface Fitting {
+  readonly model: Model;
+  readonly input: Values;
+  readonly user: string;
+  readonly hash: () => string;
+  readonly bindings: Bindings;
+}
+
+/** Returns the ID that a record must have, and binds it to the argument that its model takes. */
+function fitId({ key, node }: EditedField, id: string, fitting: Fitting): string {
+  const { model, input, hash, bindings } = fitting;
+  if (!isBound(node, 'input')) return isUuid(id) ? hash() : id;
+  const isGenerated = model.shape.isGenerated === true;
+  const chosen = chosenId(model, id, fitting);
+  if (isGenerated === isBound(node, 'expectedId') && chosen === id) return id;
+  bindings.set(key, 'input', `Create${model.name}Input!`, isGenerated ? input : { ...input, id });
+  if (isGenerated) bindings.set(key, 'expectedId', 'ID', id);
+  else bindings.remove(key, 'expectedId');
+  return isGenerated ? hash() : chosen;
+}
+
+function ownInputs({ text, source = text, variables }: Update, index: number) {
+  const node = inputNodeOf(writtenFields({ query: parse(source), variables })[index]?.node);
+  return node?.kind === Kind.LIST ? node.values : [node];
 }
 
 /**
@@ -112,22 +139,34 @@ export function draftIdsOf({ draftIds = [] }: Values): readonly string[] {
   );
 }
 
-/** A gateway's correction of an ID that the client computed. */
-export interface Correction extends Renaming {
+/** A gateway's correction of the IDs that the client computed for one field. */
+export interface Correction {
+  readonly renamings: readonly Renaming[];
   /** The user as the gateway hashed it. Undefined if it has corrected only a prefix. */
   readonly user?: string;
 }
 
 export function correctionOf(error: unknown, update: Update): Correction | undefined {
-  const { field, value, generatedId: to, user, key, prefix } = extensionsOf(error);
-  if (field === 'id' && typeof prefix === 'string') {
-    const edit = ownCreation(update, key);
-    return edit && { model: edit.model, from: edit.id, to: withPrefix(edit.id, prefix) };
-  }
-  if (field !== 'expectedId' || typeof to !== 'string' || typeof user !== 'string')
-    return undefined;
-  const edit = ownCreation(update, value);
-  return edit && { model: edit.model, from: edit.id, to, user };
+  const {
+    field,
+    value,
+    generatedId: single,
+    generatedIds = [single],
+    user,
+    key,
+    prefix,
+  } = extensionsOf(error);
+  const isPrefix = field === 'id' && typeof prefix === 'string';
+  if (!isPrefix && typeof user !== 'string') return undefined;
+  const renamings = ownCreations(update, isPrefix ? key : value)
+    .flatMap(([at, { model, id: from, isSettled }]) => {
+      const to = isPrefix ? withPrefix(from, prefix) : membersOf(generatedIds)[at];
+      return typeof to === 'string' && !isSettled ? { model, from, to } : [];
+    })
+    .filter(({ from, to }) => from !== to);
+  return renamings.length > 0
+    ? { renamings, ...(typeof user === 'string' && { user }) }
+    : undefined;
 }
 
 /**
@@ -135,29 +174,33 @@ export function correctionOf(error: unknown, update: Update): Correction | undef
  * then runs no later field.
  */
 export function reachableEdits(
-  { from, user }: Correction,
+  { renamings, user }: Correction,
   { edits, isTransaction }: PendingMutation,
 ): number {
   if (user !== undefined) return Infinity;
-  return isTransaction ? 0 : edits.findIndex(({ kind, id }) => kind === 'create' && id === from);
+  return isTransaction
+    ? 0
+    : edits.findIndex(({ kind, id }) => kind === 'create' && id === renamings[0]?.from);
 }
 
 /** Returns whether a gateway refused an ID that the client chose, because a push has added `@generated`. */
 export function refusesChosenId(error: unknown, update: Update): boolean {
   const { code, field, key } = extensionsOf(error);
   if (code !== 'FORBIDDEN' || field !== 'id') return false;
-  return ownCreation(update, key) !== undefined;
+  return ownCreations(update, key).length > 0;
 }
 
 function extensionsOf(error: unknown): Values {
   return membersOf(CombinedGraphQLErrors.is(error) && error.errors[0]?.extensions);
 }
 
-/** Finds the creation of a record, unless its ID is the application's own. */
-function ownCreation({ text, variables, edits }: Update, id: unknown): RecordEdit | undefined {
-  const index = edits.findIndex((edit) => edit.kind === 'create' && edit.id === id);
-  const field = writtenFields({ query: parse(text), variables })[index];
-  return field && isBound(field.node, 'input') ? edits[index] : undefined;
+/** Returns the `ownEdits` of the field that creates a record. */
+function ownCreations(update: Update, id: unknown): [number, RecordEdit][] {
+  return (
+    editedFields(update)
+      .map(ownEdits)
+      .find((own) => own.some(([, edit]) => edit.id === id)) ?? []
+  );
 }
 
 /**

@@ -18,7 +18,7 @@ interface Footprint {
   readonly named: ReadonlySet<string>;
   /** The texts in the records that it writes. Its rule may look up any of them. */
   readonly referenced: ReadonlySet<string>;
-  /** Set for a custom mutation, whose effects are unknown. */
+  /** Set for a custom mutation and one with `where`, whose effects are unknown. */
   readonly isOpaque: boolean;
 }
 
@@ -120,7 +120,7 @@ export class SendOrder {
       written: edits.map(({ id }) => id),
       named: new Set(edits.flatMap(({ id, input }) => [id, ...textsIn(input)])),
       referenced: new Set(records.flatMap((record) => textsIn(record?.value))),
-      isOpaque: edits.length === 0 || records.includes(undefined),
+      isOpaque: mutation.hasFilter === true || edits.length === 0 || records.includes(undefined),
     };
     this.#footprints.set(mutation.edits, footprint);
     return footprint;
@@ -128,7 +128,7 @@ export class SendOrder {
 }
 
 /** An ID may be given as a number. */
-function textsIn(value: unknown): string[] {
+export function textsIn(value: unknown): string[] {
   if (typeof value === 'string' || typeof value === 'number') return [String(value)];
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
