@@ -8,6 +8,8 @@ export interface Generation {
   readonly created?: Dot;
   /** The time of the latest creation that reused a chosen ID, in µs since 1970. A put that restores a record keeps it. */
   readonly startedAtUs?: number;
+  /** Set if the record can outlive a deletion: the paths that it needs to be valid. See merging/renewal. */
+  readonly required?: readonly string[];
 }
 
 /** The paths that one write left without a value, as fingerprints. See merging/removals. */

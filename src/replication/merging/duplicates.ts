@@ -27,6 +27,7 @@ import {
   sortInSteps,
 } from '../../base/runtime/steps.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
+import { parentOf } from '../../base/json/pointer.ts';
 
 /** Maps the dot of each duplicated attempt to all attempts of its write, earliest first. */
 type AttemptsByDot = ReadonlyMap<string, readonly Dot[]>;
@@ -38,6 +39,7 @@ interface History {
   readonly isRemoved: (part: Part) => boolean;
   /** Like `isRemoved`, except for a write that replaced the enclosing object. */
   readonly isUnset: (part: Part) => boolean;
+  readonly required: ReadonlySet<string>;
 }
 
 /** One of the concurrent documents of a key. */
@@ -78,7 +80,9 @@ export function* joinAttempts(
     return ({ at, dot }: Part) => test(at, attempts.get(formatDot(dot)) ?? [dot]);
   };
   const history = { attempts, isRemoved: testOf('unset', 'replaced'), isUnset: testOf('unset') };
-  const { parts, seen } = yield* joinSides(sides, contested, history);
+  const required = new Set(versions.flatMap(({ parts }) => parts?.required ?? []));
+  const join = required.size > 0 ? joinRecords : joinSides;
+  const { parts, seen } = yield* join(sides, contested, { ...history, required });
   const marked = yield* mapInSteps(parts, (part) =>
     part.kind === 'leaf' && contested.has(part.at) ? { ...part, isContested: true as const } : part,
   );
@@ -147,6 +151,32 @@ function* joinSides(
     yield* forEachInSteps(held, (part) => isLeaf(part) && filled.add(part.at));
   }
   return { parts: [...parts.values()], seen: joined.seen };
+}
+
+/**
+ * Joins the versions of a record that can outlive a deletion. An upsert replaces its root and keeps its members, so the
+ * root is decided alone. A required value stays even if it is undone, because the value that it replaced is gone.
+ */
+function* joinRecords(sides: readonly Side[], contested: ReadonlySet<string>, history: History): Steps<MergingDocument> {
+  const members = yield* setInSteps(yield* filterInSteps(contested, (at) => at !== ''));
+  const joined = yield* joinSides(sides, members, history);
+  const parts = [...joined.parts];
+  if (!parts.some(({ at }) => at === '')) {
+    const root = contested.has('') && latestNode(sidesOfWinner(sides, '', history), '')?.base;
+    if (!root) return joined;
+    parts.push(root);
+  }
+  const nodes = yield* nodesOf((yield* viewOf(parts)).root);
+  for (const at of history.required) {
+    if (isStepOver()) yield;
+    if (nodes.has(at) || nodes.get(parentOf(at))?.kind !== 'object') continue;
+    for (const part of yield* partsUnder(latestNode(sides, at))) parts.push(part);
+  }
+  return { ...joined, parts };
+}
+
+function latestNode(sides: readonly Side[], at: string): Node | undefined {
+  return sides.flatMap(({ nodes }) => nodes.get(at) ?? []).sort((a, b) => compareDots(b.latest, a.latest))[0];
 }
 
 /** Picks one of the leaves that were only replaced and never unset, and returns the sides that have not replaced it. */

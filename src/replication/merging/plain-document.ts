@@ -7,6 +7,7 @@ import { compareDots, type Dot } from '../causality/dot.ts';
 import type { Generation, StoredParts } from '../causality/stored-parts.ts';
 import { editChars, type Edit } from './edit.ts';
 import { ownDotOf, writesOf } from './stored-document.ts';
+import { childPath } from '../../base/json/pointer.ts';
 
 type Members = Record<string, unknown>;
 
@@ -64,13 +65,24 @@ function membersSetBy(edits: readonly Edit[], before: Members): Members | undefi
   return members;
 }
 
+export function pathsIn({ value }: PlainDocument): readonly string[] {
+  const paths: string[] = [];
+  const visit = (at: string, node: unknown): void => {
+    paths.push(at);
+    if (isObject(node)) for (const name of Object.keys(node)) visit(childPath(at, name), node[name]);
+  };
+  visit('', JSON.parse(value));
+  return paths;
+}
+
 /** Like `encodeDocument`. */
 export function encodePlain(
   { value, dots }: PlainDocument,
   ownDot: Dot,
   generation: Generation = {},
 ): { readonly value: string; readonly parts?: StoredParts } {
-  if (!generation.created && dots.every((dot) => compareDots(dot, ownDot) === 0)) return { value };
+  const isAnnotated = generation.created ?? generation.required;
+  if (!isAnnotated && dots.every((dot) => compareDots(dot, ownDot) === 0)) return { value };
   const distinct: [string, number][] = [];
   const runs: [number, number][] = [];
   for (const { actor, counter } of dots) {

@@ -88,7 +88,7 @@ export function* encodeDocument(
   const [first] = runs;
   const isOwn = runs.length === 1 && first?.[0] === 0 && areAllSameDot(dots.values(), ownDot);
   const value = root ? yield* textOf(root) : null;
-  const isAnnotated = annotations.created ?? annotations.removals;
+  const isAnnotated = annotations.created ?? annotations.required ?? annotations.removals;
   if (more.length === 0 && (isOwn || !root) && !isAnnotated) return { value };
   const stored: StoredParts = {
     dots: [...dots.values()].map(({ dot }) => [dot.actor, dot.counter]),

@@ -54,7 +54,7 @@ function checkWrittenValue(shape: RecordShape, edit: Edit, checker: FieldChecker
 }
 
 /** Returns undefined for the record itself, and for a path into a JSON value. */
-function fieldAt(
+export function fieldAt(
   shape: RecordShape,
   fields: readonly Field[],
   [name, ...rest]: readonly string[],

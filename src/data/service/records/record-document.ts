@@ -12,7 +12,7 @@ import {
   invalidFieldsError,
   type FieldError,
 } from '../../models/validation/field-errors.ts';
-import {
+import { mustBeStored,
   describeMisfit,
   findMemberMisfit,
   isMembers,
@@ -26,6 +26,7 @@ import type { RecordWrite } from './record-write.ts';
 import { countedText, withStoredElements } from './removed-members.ts';
 import { type Upsert } from './upsert.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
+import { fieldAt } from '../../models/validation/check-edits.ts';
 
 interface RecordChange {
   readonly ref: RecordRef;
@@ -42,6 +43,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
   return {
     fixedFields: fixedFieldsOf(shape),
     ...(shape.derivedFrom && { renewable: renewablePathsOf(shape) }),
+    isRequired: (path) => isRequiredAt(shape, path),
     upsert,
     deletesRecord: action === 'delete',
     startsRecord: (action === 'create' || action === 'upsert') && !shape.isGenerated,
@@ -70,6 +72,11 @@ export function recordSchema(change: RecordChange): DocumentSchema {
 const renewablePathsOf = memoize(({ fields }: RecordShape) => ({
   objects: fields.flatMap(({ name, type }) => (type.kind === 'object' ? `/${name}` : [])),
 }));
+
+function isRequiredAt(shape: RecordShape, path: string): boolean {
+  const field = fieldAt(shape, shape.fields, namesIn(path));
+  return field !== undefined && mustBeStored(field);
+}
 
 function membersOf(json: string | null): Members {
   const value: unknown = JSON.parse(json ?? '{}');

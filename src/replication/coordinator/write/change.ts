@@ -26,6 +26,8 @@ export interface DocumentSchema {
   readonly startsRecord?: boolean;
   /** Set if all records under one ID are the same record, which an upsert can renew. It has the paths of typed objects. */
   readonly renewable?: { readonly objects: readonly string[] };
+  /** Returns whether the object that contains this path must have it. */
+  readonly isRequired?: (path: string) => boolean;
   /** Set if the edits depend on the document. With `renews`, they write its root again. */
   readonly upsert?:
     | { readonly renews: boolean; readonly editsFor: (before: string | null) => readonly Edit[] }

@@ -36,7 +36,7 @@ import {
 } from '../../merging/merged-cell.ts';
 import { checkMergeable } from '../../merging/merge-limits.ts';
 import { checkPathChars } from '../../merging/path-checks.ts';
-import {
+import { pathsIn,
   createPlain,
   editPlain,
   encodePlain,
@@ -221,7 +221,7 @@ export function plainVersion(
   if (!plain) return undefined;
   const previous = current?.value ?? null;
   merging.schema?.checkBefore(previous, isRetry(by));
-  const generation = generationAfter(versions, merging, current ? undefined : mint.dot);
+  const generation = generationAfter(versions, merging, current ? undefined : mint.dot, () => pathsIn(plain));
   const next = encodePlain(plain, mint.dot, generation);
   checkMergeable(next, versions, merging);
   finish(checkDocument(merging, { parts: [], previous, value: next.value }));
@@ -294,6 +294,7 @@ export function* versionFromParts(
     versions,
     merging,
     isEmpty && (value !== null || schema?.upsert) ? mint.dot : undefined,
+() => after.parts.map(({ at }) => at),
   );
   const next = yield* encodeDocument(after, mint.dot, {
     ...generation,
@@ -329,13 +330,17 @@ function generationAfter(
   versions: readonly Sibling[],
   { schema, mayBeUsed }: MergingChange,
   created: Dot | undefined,
+  paths: () => readonly string[],
 ): ReturnType<typeof nextGeneration> | undefined {
-  if (!schema || schema.renewable) return undefined;
+  if (!schema) return undefined;
   const { fixedFields = [], startsRecord = false } = schema;
   const isReuse = versions.length > 0 || mayBeUsed === true;
   const isNew = startsRecord && versions.length > 0;
   const creation = created && isReuse ? { dot: created, isNew } : undefined;
-  return nextGeneration(versions, { fixedFields, created: creation });
+  const generation = schema.renewable ? {} : nextGeneration(versions, { fixedFields, created: creation });
+  if (!schema.isRequired || !(schema.renewable ?? generation.created)) return generation;
+  const required = [...new Set(paths())].filter(schema.isRequired).sort();
+  return required.length > 0 ? { ...generation, required } : generation;
 }
 
 interface Step extends Pick<MergingChange, 'edits' | 'basis'>, Pick<Change, 'value'> {
