@@ -129,7 +129,7 @@ function checkIds({ child, parent, action }: Reference): Refusal | undefined {
   };
 }
 
-/** A second deletion of an absent key replaces the first, and then looks like the deletion of a record. */
+/** At a gateway below level 12, a second deletion of an absent key looks like the deletion of a record. */
 function checkAbsence({ parent }: Reference): Refusal | undefined {
   const absent = { value: 'null', newValue: 'null' } as const;
   const allowsAbsent = parent.rules.some(

@@ -47,6 +47,7 @@ interface SiblingHeader {
   readonly transaction?: string;
   readonly intent?: Intent;
   readonly placeholder?: true;
+  readonly deletesNothing?: true;
   readonly chosen?: true;
   readonly provisional?: true;
   readonly countsAt?: Sibling['dot'];
@@ -153,6 +154,7 @@ function encodeSibling(sibling: Sibling): string {
     encodeMember('transaction', sibling.transaction) +
     encodeMember('intent', sibling.intent) +
     encodeMember('placeholder', sibling.isPlaceholder) +
+    encodeMember('deletesNothing', sibling.deletesNothing) +
     encodeMember('chosen', sibling.isChosen) +
     encodeMember('provisional', sibling.isProvisional) +
     encodeMember('countsAt', sibling.countsAt) +
@@ -262,6 +264,7 @@ function toSibling(header: SiblingHeader, value: string | null): Sibling {
         }
       : {}),
     ...(header.parts ? { parts: header.parts } : {}),
+    ...(header.deletesNothing && { deletesNothing: true }),
     ...registerFieldsOf(header),
     ...candidateFieldsOf(header),
   };

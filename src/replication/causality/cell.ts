@@ -93,6 +93,8 @@ export interface Sibling {
   readonly intent?: Intent;
   /** Set on a consensus version that exists only to carry an intent. Readers never see it, and it replaces nothing. */
   readonly isPlaceholder?: true;
+  /** Set on the tombstone of a cascade's parent that never existed. An older gateway drops it. */
+  readonly deletesNothing?: true;
   /** Consensus versions only: set if a majority has accepted the version under an earlier ballot. */
   readonly isChosen?: true;
   /** Set on a committed version that a reader took from an intent. Such a version is never stored. */

@@ -18,6 +18,7 @@ export interface PreparedVersion {
   readonly expiresAtMs?: number;
   readonly expirySetAtUs?: number;
   readonly parts?: StoredParts;
+  readonly deletesNothing?: true;
   /** Set if a `transact` of one key runs as a transaction, whose ID is not the one that its client gets. */
   readonly transaction?: string;
 }

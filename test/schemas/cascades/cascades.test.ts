@@ -97,6 +97,37 @@ describe('nothing happens to the children of a parent', () => {
     }),
   );
 
+  const withContext = async (site, key) => {
+    const { store } = site.at();
+    const { entry } = await store.get(caller, { keyspace: 'Board', key }, {});
+    await store.delete(caller, { keyspace: 'Board', key, context: store.contextOf(entry) }, {});
+  };
+  const atLevel = (level) => (site, key) => site.delete('Board', key, { level });
+  const ways = [atLevel('ONE'), atLevel('QUORUM'), atLevel('LINEARIZABLE'), withContext];
+
+  test.each([
+    ['a document', boards(), ways],
+    ['a plain value', siblings, ways],
+    ['a key of transactions', strict, [transact, atLevel('LINEARIZABLE')]],
+  ])('that is deleted repeatedly as %s, unless it did exist', (_name, sdl, removals) =>
+    withCascades(sdl, async (site) => {
+      await site.fill(records);
+      const removeOften = async (key) => {
+        await Promise.all([...removals, ...removals].map((remove) => remove(site, key)));
+        for (const first of removals)
+          for (const second of removals)
+            for (const remove of [first, second]) await remove(site, key);
+      };
+      await removeOften('absent');
+      await expectUntouched(site);
+      for (const loop of site.loops) loop.stop();
+      await removeOften('a');
+      await site.killAll();
+      await site.settle(10_000);
+      await expectBoardDeleted(site);
+    }),
+  );
+
   test('that expires', () =>
     withCascades(
       boards(),

@@ -1,10 +1,9 @@
 /** Decides what a cascade does with a parent and a child. It does no I/O. See docs/internals/cascades.md. */
 import { hash } from 'node:crypto';
 import { unreplacedVersions, type Sibling } from '../../../replication/causality/cell.ts';
-import { PI } from '../../../replication/causality/dot.ts';
 import { hasPendingResolution } from '../../../replication/causality/outcomes.ts';
 import { mergedRecord } from '../../../replication/merging/merged-cell.ts';
-import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
+import { deletesValue } from '../../../replication/coordinator/write/empty-deletions.ts';
 import { isInConflict } from '../../service/entry.ts';
 import { policies } from '../../metadata/policies.ts';
 import type { Entry } from '../../service/store.ts';
@@ -21,13 +20,9 @@ export function isDeleted({ sinceMs }: Link, parent: Entry): boolean {
   );
 }
 
-/** False for the tombstone of a key that had no version, and for the one that an import stores before its record. */
-function deletesRecord({ value, writeId, past, replaces = [], overtook = [] }: Sibling): boolean {
-  if (value !== null || isReuseMarker(writeId)) return false;
-  // A transaction replaces the placeholder of its lock, and a document's round lists its own dot.
-  const hasReplacedWrite = [...replaces, ...overtook].some((id) => !id.startsWith('placeholder-'));
-  const actors = [...(past?.keys() ?? [])];
-  return hasReplacedWrite || actors.some((actor) => actor !== PI && actor !== CONSENSUS_ACTOR);
+/** False for the tombstone of a key that had no value, and for the one that an import stores before its record. */
+function deletesRecord(version: Sibling): boolean {
+  return deletesValue(version) && !isReuseMarker(version.writeId);
 }
 
 /** Returns the ID in each of the child's versions, or undefined for a version without one. */

@@ -39,7 +39,7 @@ import { toEntry, toEntryInTurn } from '../entry.ts';
 import { policies } from '../../metadata/policies.ts';
 import { notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
-import { mayCreateByEdits } from './cascade-writes.ts';
+import { mayCreateByEdits, withParentState } from './cascade-writes.ts';
 import { checkExistence, withKeptExpiry } from './evaluate.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
@@ -259,7 +259,7 @@ async function store(
   const { key, keyspace, retryable } = write;
   const replaced = write.replacesCurrent ? current : undefined;
   const guess = found ?? unlessConsensus(current);
-  let change = guess ? { ...write.change, guess } : write.change;
+  let change: Change = { ...withParentState(write, current), ...(guess && { guess }) };
   if (retryable && key.regions) change = { ...change, isRegional: true };
   if (change.merging) {
     const known = withoutUnchosen(current, majorityCell);

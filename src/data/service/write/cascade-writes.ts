@@ -1,5 +1,6 @@
 /** Keeps clients' writes to children and parents from racing with a cascade. See docs/internals/cascades.md. */
 import {
+  emptyCell,
   ordinaryPart,
   unreplacedVersions,
   type Cell,
@@ -7,6 +8,9 @@ import {
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import { replicateCell } from '../../../replication/coordinator/read/read-covering.ts';
+import type { Change } from '../../../replication/coordinator/write/change.ts';
+import { wasAlwaysAbsent } from '../../../replication/coordinator/write/empty-deletions.ts';
+import type { Draft } from '../../../replication/paxos/proposer.ts';
 import { cannot, StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
 import { namesIn } from '../../../base/json/pointer.ts';
@@ -75,6 +79,22 @@ export function mayRaceWithCascade(write: Write): boolean {
     (name) => !record?.shape.derivedFrom?.includes(name),
   );
   return edits.some(({ path }) => path === '' || references.includes(namesIn(path)[0] ?? ''));
+}
+
+/** Returns true for a generic deletion of a parent. A typed one fails if there is no record. */
+export function mayDeleteAbsentParent({ keyspace, record, change }: Write): boolean {
+  if (!keyspace.model?.isParent || record) return false;
+  return change.value === null && !Array.isArray(change.merging?.edits);
+}
+
+export function withParentState(write: Write, parentState = emptyCell): Change {
+  return mayDeleteAbsentParent(write) ? { ...write.change, parentState } : write.change;
+}
+
+/** Marks a round's deletion of a parent that never existed, which must start no cascade. */
+export function markAbsentParent(write: Write, { cell }: Entry, draft: Draft): Draft {
+  const isEmpty = mayDeleteAbsentParent(write) && wasAlwaysAbsent(cell, write.change.seen);
+  return isEmpty ? { ...draft, version: { ...draft.version, deletesNothing: true } } : draft;
 }
 
 /** Returns settings under which a write could start now. Throws if the gateway cannot confirm that it has them. */

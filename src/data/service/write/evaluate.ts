@@ -48,7 +48,12 @@ import {
   type RecordRef,
 } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
-import { checkInheritance, mayMoveAsSibling, mayRaceWithCascade } from './cascade-writes.ts';
+import {
+  checkInheritance,
+  markAbsentParent,
+  mayMoveAsSibling,
+  mayRaceWithCascade,
+} from './cascade-writes.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { firstOutcome, lateRetryError, wasReplacedLongAgo } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
@@ -178,7 +183,7 @@ function decideChange(encounter: Encounter): Step {
   const { write, before } = encounter;
   const { guard, expect } = write;
   let built: Draft | undefined;
-  const draft = (): Draft => (built ??= createDraft(encounter));
+  const draft = (): Draft => (built ??= markAbsentParent(write, before, createDraft(encounter)));
   if (guard && wouldTestHiddenValue(guard, encounter)) return refuse(guard.denial());
   const denial = guard && findDenial(guard, encounter, draft);
   // The loser of a CAS needs the state to try again, even if it could not have written over that state.

@@ -96,6 +96,8 @@ export interface Change {
   readonly merging?: MergingChange;
   /** Returns an error if the change must not build on this state of the key. */
   readonly checkCell?: (cell: Cell) => Error | undefined;
+  /** Set for a deletion that may get `deletesNothing`: the state that was read before it, if any. */
+  readonly parentState?: Cell;
   /** The write is rejected if the cell would exceed this many versions. */
   readonly maxSiblings: number;
 }

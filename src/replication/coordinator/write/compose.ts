@@ -1,4 +1,4 @@
-import { visibleVersions, write, type Cell } from '../../causality/cell.ts';
+import { join, visibleVersions, write, type Cell } from '../../causality/cell.ts';
 import { actorOf } from '../../causality/dot.ts';
 import { nextCounter, withRenewedDot, withoutOldTombstones } from '../../causality/minting.ts';
 import { isFenced, isResolvedAsNever } from '../../causality/outcomes.ts';
@@ -8,6 +8,7 @@ import type { HybridClock } from '../../../base/runtime/hybrid-clock.ts';
 import type { CachedCell } from './cell-cache.ts';
 import { documentOrError, mergesDocuments } from './compose-document.ts';
 import { isDisputed, withIdempotencyRecord, versionOf, type Change } from './change.ts';
+import { wasAlwaysAbsent } from './empty-deletions.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
 
 /**
@@ -88,10 +89,22 @@ export function* compose<T extends QueuedChange>(
     if (next instanceof Error) rejected.push([queued, next]);
     else {
       applied.push(queued);
-      cell = withIdempotencyRecord(next, change, nowUs, [actor, next.context.get(actor) ?? 0]);
+      const marked = markEmptyDeletion(cell, next, change);
+      cell = withIdempotencyRecord(marked, change, nowUs, [actor, next.context.get(actor) ?? 0]);
     }
   }
   return { cell, applied, rejected };
+}
+
+function markEmptyDeletion(before: Cell, after: Cell, change: Change): Cell {
+  const { parentState, merging, seen, writeId } = change;
+  if (!parentState) return after;
+  const known = join(join(before, parentState), merging?.found ?? before);
+  if (!wasAlwaysAbsent(known, seen)) return after;
+  const siblings = after.siblings.map((version) =>
+    version.writeId === writeId ? { ...version, deletesNothing: true as const } : version,
+  );
+  return { ...after, siblings };
 }
 
 function findRefusal(cell: Cell, { checkCell, merging }: Change): Error | undefined {
