@@ -26,7 +26,7 @@ import { withQueriedDefaults } from './queried-defaults.ts';
 import { isInheritedName, readDeclarations } from './read-declarations.ts';
 import { readRelations } from './relations.ts';
 import { warnOfRules } from './rule-warnings.ts';
-import { readRules } from './rules.ts';
+import { readFieldRules, readRules } from './rules.ts';
 import { readSettings } from './settings.ts';
 import { checkNesting, shapeOf } from './shapes.ts';
 import { checkCompiledSize, checkSize } from './size.ts';
@@ -87,7 +87,7 @@ export function* compileInSteps(
         const warnings = new Problems(source);
         reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
-          warnOfRules(declared, warnings, problems);
+          warnOfRules(declared, declarations, warnings, problems);
           warnOfPatterns(declarations, warnings);
           return resultOf(compiled, problems, warnings);
         }
@@ -136,7 +136,10 @@ function readModels(
     const model = {
       name,
       names: readNames(declaration, problems),
-      shape: shapeOf(declaration, declarations, problems),
+      shape: {
+        ...shapeOf(declaration, declarations, problems),
+        ...readFieldRules({ model: declaration, declarations, problems }),
+      },
       settings,
       indexes: own.map((index) => ({
         name: index.name,

@@ -5,6 +5,7 @@ import type {
 } from 'graphql';
 import type { Field, Model } from '../../data/models/model.ts';
 import type { Directive } from './directives.ts';
+import type { NamedConditions } from './named-conditions.ts';
 
 export interface FieldDeclaration {
   readonly node: FieldDefinitionNode;
@@ -38,6 +39,7 @@ export interface EnumDeclaration {
 export interface Declarations {
   readonly objects: ReadonlyMap<string, ObjectDeclaration>;
   readonly enums: ReadonlyMap<string, EnumDeclaration>;
+  readonly conditions: NamedConditions;
 }
 
 export interface DeclaredModel {

@@ -21,7 +21,8 @@ directive @model(
   defaultMaxStalenessMs: Int
 ) on OBJECT
 directive @index(name: String!, fields: [String!]!, unique: Boolean) repeatable on OBJECT
-directive @allow(to: [AccessOperation!]!, when: String) repeatable on OBJECT
+directive @allow(to: [AccessOperation!]!, when: String) repeatable on OBJECT | FIELD_DEFINITION
+directive @condition(name: String!, is: String!) repeatable on SCHEMA
 directive @default(value: JSON!) on FIELD_DEFINITION
 directive @counter(min: Float, max: Float) on FIELD_DEFINITION
 directive @check(min: JSON, max: JSON, minLength: Int, maxLength: Int, pattern: String, minItems: Int, maxItems: Int, message: String) on FIELD_DEFINITION

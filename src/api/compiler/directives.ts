@@ -32,6 +32,7 @@ const definitions = new Map(
 );
 
 const placeNames: Partial<Record<DirectiveLocation, string>> = {
+  SCHEMA: '"extend schema"',
   OBJECT: 'a type',
   FIELD_DEFINITION: 'a field',
   ENUM: 'an enum',

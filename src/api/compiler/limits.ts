@@ -15,6 +15,10 @@ export const schemaLimits = {
   defaultBytes: 1_024,
   /** In the whole schema. */
   rules: 1_000,
+  /** On the fields of one model. Each is evaluated for every record of a page. */
+  fieldRules: 30,
+  /** The number of `@condition`s. */
+  conditions: 100,
   /** The number of `@check` patterns in one schema. */
   patterns: 100,
   /** The `message` of a `@check`, in characters. */

@@ -17,6 +17,7 @@ import type {
 import { findDirective, readDirectives, type Directive } from './directives.ts';
 import { schemaLimits } from './limits.ts';
 import type { Problems } from './problems.ts';
+import { NamedConditions } from './named-conditions.ts';
 
 const rootTypes = ['Query', 'Mutation', 'Subscription'];
 const generatedHint = 'Remove it. Queries, mutations and subscriptions are generated from models.';
@@ -25,7 +26,14 @@ const generatedHint = 'Remove it. Queries, mutations and subscriptions are gener
 export function readDeclarations(document: DocumentNode, problems: Problems): Declarations {
   const objects = new Map<string, ObjectDeclaration>();
   const enums = new Map<string, EnumDeclaration>();
+  const conditions: Directive[] = [];
   for (const node of document.definitions) {
+    if (node.kind === Kind.SCHEMA_EXTENSION) {
+      const [root] = node.operationTypes ?? [];
+      if (root) problems.add(root, 'A schema cannot name its root types.', generatedHint);
+      conditions.push(...readDirectives(node, DirectiveLocation.SCHEMA, problems));
+      continue;
+    }
     if (node.kind !== Kind.OBJECT_TYPE_DEFINITION && node.kind !== Kind.ENUM_TYPE_DEFINITION) {
       checkOtherDefinition(node, problems);
       continue;
@@ -38,7 +46,7 @@ export function readDeclarations(document: DocumentNode, problems: Problems): De
     else if (node.kind === Kind.ENUM_TYPE_DEFINITION) enums.set(name, readEnum(node, problems));
     else objects.set(name, readObject(node, problems));
   }
-  return { objects, enums };
+  return { objects, enums, conditions: new NamedConditions(conditions, problems) };
 }
 
 const declarableScalars = ['DateTime', 'JSON', ...exactScalarNames];

@@ -21,7 +21,7 @@ import { hasName } from './collisions.ts';
 import type { Declarations, DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import type { Problems } from './problems.ts';
-import { readRules } from './rules.ts';
+import { readFieldRules, readRules } from './rules.ts';
 import { formerNames, type Naming } from './stored-names.ts';
 
 interface Deps {
@@ -68,6 +68,7 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
     .some(({ storedAs }) => storedAs);
   const apiShape = {
     ...named,
+    ...readFieldRules({ model: declaration, declarations, problems, naming }),
     name,
     ...(cascades && { cascades }),
     ...(references && { references }),

@@ -18,7 +18,11 @@ export function checkSize({ definitions }: DocumentNode, problems: Problems): bo
     .filter((check) => check.arguments?.some(({ name }) => name.value === 'pattern'));
   const counts = [
     ['models', objects.flatMap(uses('model')), 'Combine or remove models.'],
-    ['rules', objects.flatMap(uses('allow')), 'Combine conditions with ||.'],
+    [
+      'rules',
+      objects.flatMap((one) => [one, ...(one.fields ?? [])]).flatMap(uses('allow')),
+      'Combine conditions with ||.',
+    ],
     ['patterns', patterns, 'Share an embedded type, or check only lengths.'],
   ] as const;
   for (const [kind, nodes, hint] of counts) {

@@ -84,7 +84,7 @@ function checkEmbedded({ name, directives, fields }: ObjectDeclaration, problems
   for (const { name: used, node } of all) {
     if (!modelOnlyDirectives.includes(used) && !protectionDirectives.includes(used)) continue;
     const hint =
-      used === 'immutable'
+      used === 'immutable' || (used === 'allow' && !directives.some((one) => one.node === node))
         ? `Move it to the model's field that holds the ${name}.`
         : `Add @model to ${name}, or remove @${used}.`;
     problems.add(node, `@${used} can be used only in a model, and ${name} is not one.`, hint);

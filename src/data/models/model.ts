@@ -100,11 +100,18 @@ export interface RecordShape {
   readonly cascades?: readonly Cascade[];
   /** Set if some model's `cascades` refer to this one. */
   readonly isParent?: true;
+  /** From `@allow` on fields. Absent if there are none. Only an ADMIN may see them. */
+  readonly fieldRules?: readonly FieldRule[];
   /** From `@belongsTo(mustExist: true)`. Absent if there are none. */
   readonly references?: readonly Reference[];
 }
 
 export type Reference = Pick<Cascade, 'field' | 'parent'>;
+
+/** A further condition on one field, which it names as it is stored. */
+export interface FieldRule extends Rule {
+  readonly field: string;
+}
 
 /** The action on the records whose `field` holds the ID of a deleted record. */
 export interface Cascade {

@@ -20,8 +20,10 @@ export function fieldsReadByRules(
   models: readonly Pick<Model, 'name' | 'shape' | 'rules'>[],
 ): ReadonlySet<string> {
   const shapes = new Map(models.map(({ name, shape }) => [name, shape]));
-  const keys = models.flatMap(({ name, rules }) =>
-    rules.flatMap(({ when }) => (when === undefined ? [] : fieldsReadBy(when, name, shapes))),
+  const keys = models.flatMap(({ name, rules, shape }) =>
+    [...rules, ...(shape.fieldRules ?? [])].flatMap(({ when }) =>
+      when === undefined ? [] : fieldsReadBy(when, name, shapes),
+    ),
   );
   return new Set(keys);
 }

@@ -15,7 +15,7 @@ export interface Condition extends Analysis {
   evaluate(scope: Scope): boolean | string;
 }
 
-const maxLength = 2_000;
+export const maxConditionLength = 2_000;
 const limits = { maxAstNodes: 200, maxDepth: 32, maxListElements: 100, maxMapEntries: 100 };
 
 /** Returns the variables of a condition whose `value` and `newValue` have the type `record`. */
@@ -63,10 +63,10 @@ export function compileCondition(text: string, captures: readonly string[]): Con
       0,
       'Write "true" to allow every user and visitor.',
     );
-  if (text.length > maxLength)
+  if (text.length > maxConditionLength)
     throw new RuleError(
-      `The condition is too long: ${text.length} characters (limit ${maxLength}).`,
-      maxLength,
+      `The condition is too long: ${text.length} characters (limit ${maxConditionLength}).`,
+      maxConditionLength,
     );
   const environment = base.clone();
   for (const name of captures) environment.registerVariable(name, 'string');
@@ -89,9 +89,13 @@ export function compileCondition(text: string, captures: readonly string[]): Con
   }
 }
 
-/** Returns the syntax tree of a condition that `compileCondition` has accepted. */
+/** Returns a condition's syntax tree. Throws `RuleError` if it has none. */
 export function parseCondition(text: string): ASTNode {
-  return base.parse(text).ast;
+  try {
+    return base.parse(text).ast;
+  } catch (error) {
+    throw error instanceof ParseError ? toRuleError(error) : error;
+  }
 }
 
 function isNewerCall(node: ASTNode): boolean {

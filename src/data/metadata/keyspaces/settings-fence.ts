@@ -60,6 +60,7 @@ export function usesModelSafeguards(definitions: Definitions): boolean {
   return (
     shapesIn(definitions).some(({ derivedFrom }) => derivedFrom) ||
     indexes.some((index) => index.wordFields ?? index.accentInsensitiveFields) ||
+    shapesIn(definitions).some(({ fieldRules }) => fieldRules) ||
     shapesIn(definitions).some(({ references }) => references) ||
     shapesIn(definitions).some(
       ({ fields, objects, partitionBy }) =>

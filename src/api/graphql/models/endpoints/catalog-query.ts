@@ -23,6 +23,7 @@ import {
   withoutAliases,
 } from '../../../../data/models/aliases.ts';
 import { typeNameOf } from '../../../../data/models/names.ts';
+import { privateFieldsOf } from '../../../../data/models/field-rules.ts';
 
 /** Clients see an alias as one more model, field or index, so those of earlier releases keep it up to date too. */
 function withApiNames(model: Model, models: readonly Model[]): Model {
@@ -43,6 +44,14 @@ function withApiNames(model: Model, models: readonly Model[]): Model {
   return { ...model, shape, indexes, relations };
 }
 
+/** A client learns only which fields are private, because those can change without a write. */
+function withoutRules(shape: Model['shape']) {
+  const fields = shape.fields.map((field) =>
+    privateFieldsOf(shape).includes(memberName(field)) ? { ...field, isPrivate: true } : field,
+  );
+  return { ...shape, fields, fieldRules: undefined };
+}
+
 /** Describes the models with the names that they have at an endpoint. */
 function describe(
   api: Api,
@@ -59,6 +68,7 @@ function describe(
     .map((model) => withApiNames(model, compiled.models));
   const described = models.map((model) => ({
     ...model,
+    shape: withoutRules(model.shape),
     rules: undefined,
     apiShape: undefined,
     queryNames: names.get(typeNameOf(model)),
