@@ -1,3 +1,5 @@
+import { maxPrivateFields } from '../../data/models/field-rules.ts';
+
 export const schemaLimits = {
   bytes: 262_144,
   /** The compiled schema as JSON. Indexes, relations and shared embedded types make it much larger than the file. */
@@ -16,7 +18,7 @@ export const schemaLimits = {
   /** In the whole schema. */
   rules: 1_000,
   /** On the fields of one model. Each is evaluated for every record of a page. */
-  fieldRules: 30,
+  fieldRules: maxPrivateFields,
   /** The number of `@condition`s. */
   conditions: 100,
   /** The number of `@check` patterns in one schema. */

@@ -29,6 +29,7 @@ import { readSummaries, type SummaryResult } from './summaries.ts';
 import { PlanReports, type PlanReport } from './plan-reports.ts';
 import { Retries } from './retries.ts';
 import type { Planned } from './task.ts';
+import { canUseIndex, checkPublicQuery } from './private-fields.ts';
 
 /**
  * Runs typed queries over the caller's store. The queries of one call must have the same model and order. They are read
@@ -61,6 +62,7 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
     plans,
     // The response is charged once the workspace has been released, so that nothing counts twice.
     async pages(queries, page, call) {
+      checkPublicQuery(deps, queries[0]);
       const pages = await runField<RangeResult>(
         operation,
         queries,
@@ -72,6 +74,7 @@ export function createQueryRunner(deps: QueryRunnerDeps): QueryRunner {
       return pages;
     },
     async summaries(queries, request, call) {
+      checkPublicQuery(deps, queries[0], request);
       const summaries = await runField(operation, queries, { call, flags: request }, (run) =>
         readSummaries(run, queries, request),
       );
@@ -128,7 +131,9 @@ async function attempt<Result>(
   const [retries, reports] = [new Retries(contender?.contest.unavailable), new PlanReports(plans)];
   const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
-    usableIndexes(of, stored).filter(({ name }) => retries.allows(of, name));
+    usableIndexes(of, stored).filter(
+      (index) => retries.allows(of, index.name) && canUseIndex(caller, of, index),
+    );
   const stored = await storedOf(model);
   let kept: readonly Result[] | undefined;
   const keep = (fallback: readonly Result[]): void => void (kept = fallback);

@@ -13,6 +13,9 @@ export function rulesOfField(
   return rules.filter(({ field, allow }) => field === name && allow.includes(operation));
 }
 
+/** A set of them must fit in the bits of a small integer. */
+export const maxPrivateFields = 30;
+
 const none: readonly string[] = [];
 
 const withReadRules = memoize((rules: readonly FieldRule[]): readonly string[] => [

@@ -17,6 +17,7 @@ import { isLookup, nodesOf, stringOf } from '../rules/syntax.ts';
 import { collationOf } from './collation.ts';
 import { idColumn, isKeyBound, type Column } from './conditions.ts';
 import { everything, type Filter, type Scalar } from './query.ts';
+import { publicShapeOf } from '../models/field-rules.ts';
 
 export interface ImpliedFilters {
   readonly filter: Filter;
@@ -144,7 +145,8 @@ function columnOf(node: ASTNode, { shape, keepsId }: Derivation): Column | undef
   const [parent, member] = node.args;
   if (parent.op !== 'id' || parent.args !== 'value') return undefined;
   const name = typeof member === 'string' ? member : stringOf(member);
-  return shape.fields.find((field) => field.name === name);
+  // A USER's query can use neither a private field nor its index.
+  return publicShapeOf(shape).fields.find((field) => field.name === name);
 }
 
 const reads = (root: ASTNode, variables: readonly string[]): boolean =>

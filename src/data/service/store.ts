@@ -131,6 +131,8 @@ export interface Entry {
   readonly live: readonly Sibling[];
   /** Set if `live` lacks members of a MERGE document, because this model does not declare them. */
   readonly filteredBy?: RecordShape;
+  /** The size of the private fields that `live` shows to a USER. */
+  readonly privateBytes?: number;
   /** Computed before the values were omitted or filtered. */
   readonly conflictSummary?: {
     readonly inConflict: boolean;

@@ -1,4 +1,4 @@
-import { StoreError, withoutStack } from '../../base/errors.ts';
+import { marked, phrase, StoreError, withoutStack } from '../../base/errors.ts';
 import type { RuleSet } from '../../data/rules/compile.ts';
 import { matchPattern } from '../../data/rules/pattern.ts';
 import type { Operation } from '../../data/rules/rule.ts';
@@ -11,6 +11,8 @@ export interface Denied {
   readonly key?: string | undefined;
   /** True for a query by index, which can return any key. */
   readonly isWholeKeyspace?: boolean;
+  /** The stored name of the field whose own rules deny a write. */
+  readonly field?: string | undefined;
   readonly advice?: string | undefined;
 }
 
@@ -27,11 +29,17 @@ export function denialError(
   { caller, keyspace, rules }: { caller: Caller; keyspace: string; rules: RuleSet | undefined },
   denied: Denied,
 ): StoreError {
-  const { action, key, advice } = denied;
+  const { action, key, advice, field } = denied;
   const sub = caller.claims?.['sub'];
   const user = typeof sub === 'string' ? `User ${quote(sub)}` : 'A visitor who has not signed in';
   const anyKey = denied.isWholeKeyspace === true ? 'any key' : 'any key of this range';
   const target = key === undefined ? anyKey : `key ${quote(key)}`;
+  if (field !== undefined) {
+    const message = phrase`${user} is not allowed to write field "${marked('field', field)}" of ${target} in keyspace "${keyspace}".${advice ? ` ${advice}` : ''}`;
+    return withoutStack(
+      () => new StoreError('FORBIDDEN', message, { keyspace, operation: action, key, field }),
+    );
+  }
   const sentences = [
     `${user} is not allowed to ${action} ${target} in keyspace "${keyspace}".`,
     advice,

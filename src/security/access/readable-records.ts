@@ -13,6 +13,7 @@ import type { Call, ReadableRecords, RequestArguments } from '../../data/service
 import type { AccessDeps } from './access-deps.ts';
 import { TimeLimit } from './time-limit.ts';
 import { startUserRequest, type UserRequest } from './user-request.ts';
+import { publicShapeOf } from '../../data/models/field-rules.ts';
 
 /** Only the last one is kept, because a gateway caches the claims of many tokens. */
 const lastDerived = memoize<Keyspace, { claims?: Claims; filters?: ImpliedFilters | undefined }>(
@@ -87,7 +88,7 @@ function rangesFor(keyspace: Keyspace, filter: Filter): IndexRanges | undefined 
 function indexStartingWith({ model, indexes }: Keyspace, name = ''): string | undefined {
   const field = model?.fields.find((one) => one.name === name);
   if (!field) return undefined;
-  const scalars = model?.fields.filter(isScalar).map(pointerTo);
+  const scalars = model && publicShapeOf(model).fields.filter(isScalar).map(pointerTo);
   const { defaultValue = 'null' } = field;
   const isStored =
     ['null', '[]'].includes(defaultValue) || model?.queriedDefaults?.includes(name) === true;

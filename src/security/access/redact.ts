@@ -13,7 +13,14 @@ export function redactKeyspace(keyspace: Keyspace): Keyspace {
   const indexes = keyspace.indexes?.map((index) =>
     index.failure ? { ...index, failure: { violations: [], hasMore: false } } : index,
   );
-  return { ...keyspace, rules: undefined, splitKeys: [], ...(indexes && { indexes }) };
+  const model = keyspace.model?.fieldRules && { ...keyspace.model, fieldRules: [] };
+  return {
+    ...keyspace,
+    ...(model && { model }),
+    rules: undefined,
+    splitKeys: [],
+    ...(indexes && { indexes }),
+  };
 }
 
 /** Removes the names of replicas, and whether the result came from memory, which would show other users' activity. */

@@ -206,15 +206,23 @@ export class UserRequest implements Requester {
     entries: readonly Entry[],
     isAllowed: (entry: Entry) => boolean,
   ): readonly boolean[] | Promise<readonly boolean[]> {
+    return this.checkTogether(entries, (some) => some.map(isAllowed));
+  }
+
+  /** Like `checkEach`, for a function that returns a result for each of several entries. */
+  checkTogether<T>(
+    entries: readonly Entry[],
+    evaluate: (some: readonly Entry[]) => readonly T[],
+  ): readonly T[] | Promise<readonly T[]> {
     if (this.lookups.bytes > maxKeptLookupBytes) this.releaseLookups();
-    const checking = this.confirm(() => entries.map(isAllowed));
+    const checking = this.confirm(() => evaluate(entries));
     if (!(checking instanceof Promise) || entries.length < 2) return checking;
     return checking.catch(async (error: unknown) => {
       if (!(error instanceof LookupLimitError)) throw error;
       this.releaseLookups();
       const half = entries.length >> 1;
-      const first = await this.checkEach(entries.slice(0, half), isAllowed);
-      return [...first, ...(await this.checkEach(entries.slice(half), isAllowed))];
+      const first = await this.checkTogether(entries.slice(0, half), evaluate);
+      return [...first, ...(await this.checkTogether(entries.slice(half), evaluate))];
     });
   }
 

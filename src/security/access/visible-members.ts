@@ -1,6 +1,7 @@
 /**
- * Decides which members of a readable record a user gets: those that its model declares. Every entry passes through
- * `withVisibleMembers` on its way to a user, and the checks refuse the requests that could test the other members.
+ * Gives a user the members of a readable record that its model declares, with null for the private fields that the
+ * rules hide. Every entry passes through `withVisibleMembers` on its way to a user, and the checks refuse the requests
+ * that could test the other members.
  */
 import type { Sibling } from '../../replication/causality/cell.ts';
 import { badInput } from '../../base/errors.ts';
@@ -18,10 +19,20 @@ import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { policies } from '../../data/metadata/policies.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { undeclaredBytes } from '../../data/service/records/shown-size.ts';
+import { memberTexts } from '../../base/json/source.ts';
+import { objectText } from '../../base/json/tree.ts';
+import { memoize } from '../../base/runtime/memoize.ts';
+import { privateFieldsOf, publicShapeOf } from '../../data/models/field-rules.ts';
+import { hasValues, type FieldMask } from './private-fields.ts';
 
 /** Filters the entry's live versions. Its `cell` stays as stored, because contexts and revisions are computed from it. */
-export function withVisibleMembers(entry: Entry, model = entry.keyspace.model): Entry {
+export function withVisibleMembers(
+  entry: Entry,
+  model = entry.keyspace.model,
+  readable: FieldMask = 0,
+): Entry {
   if (!model) return entry;
+  if (privateFieldsOf(model).length > 0) return withReadableFields(entry, model, readable);
   const live = entry.live.map((version) => visibleVersion(model, version));
   if (live.every((version, at) => version === entry.live[at])) return entry;
   if (policies[entry.keyspace.conflicts].merges) {
@@ -36,20 +47,89 @@ export function withVisibleMembers(entry: Entry, model = entry.keyspace.model): 
   return { ...entry, live, conflictSummary: { inConflict: isInConflict(entry), current } };
 }
 
+function withReadableFields(entry: Entry, model: RecordShape, readable: FieldMask): Entry {
+  const { keyspace, key, cell, live: stored } = entry;
+  const first = stored[0];
+  if (!first || !hasValues(entry)) return entry;
+  const filteredBy = publicShapeOf(model);
+  // The losing variants of a document are left out, because the rules have not seen them.
+  if (stored.length === 1 || policies[keyspace.conflicts].merges) {
+    const { live, privateBytes } = maskedVersion(model, first, readable);
+    return { keyspace, key, cell, live, filteredBy, privateBytes };
+  }
+  const masked = stored.map((version) => maskedVersion(model, version, readable));
+  const winner = currentVersion(entry);
+  const current = winner && maskedVersion(model, winner, readable).live[0];
+  return {
+    ...entry,
+    live: masked.flatMap(({ live }) => live),
+    privateBytes: masked.reduce((sum, { privateBytes }) => sum + privateBytes, 0),
+    conflictSummary: { inConflict: isInConflict(entry), current },
+  };
+}
+
+interface Masked {
+  readonly model: RecordShape;
+  readonly readable: FieldMask;
+  readonly live: readonly [Sibling];
+  readonly privateBytes: number;
+}
+
+/** A cached version keeps its form without any private field, and its latest other one. Neither depends on a user. */
+const maskedForms = memoize<Sibling, (Masked | undefined)[]>(() => [undefined, undefined]);
+
+function maskedVersion(model: RecordShape, version: Sibling, readable: FieldMask): Masked {
+  const forms = maskedForms(version);
+  const slot = readable === 0 ? 0 : 1;
+  const known = forms[slot];
+  if (known?.model === model && known.readable === readable) return known;
+  const text = version.value ?? 'null';
+  const stored = readable === 0 ? undefined : memberTexts(declaredRecord(model, text));
+  const members = new Map(memberTexts(declaredRecord(publicShapeOf(model), text)));
+  let privateBytes = 0;
+  // They come last, so that their position does not show whether they are stored.
+  for (const [at, name] of privateFieldsOf(model).entries()) {
+    const isReadable = (readable & (1 << at)) !== 0;
+    const member = isReadable ? stored?.get(name) : 'null';
+    if (member !== undefined) members.set(name, member);
+    if (isReadable) privateBytes += Buffer.byteLength(member ?? '');
+  }
+  const live = [{ ...version, value: objectText(members) }] as const;
+  return (forms[slot] = { model, readable, live, privateBytes });
+}
+
 function visibleVersion(model: RecordShape, version: Sibling): Sibling {
   const { value } = version;
   const isWhole = value === null || undeclaredBytes(model, version) === undefined;
   return isWhole ? version : { ...version, value: declaredRecord(model, value) };
 }
 
-/** Throws BAD_USER_INPUT if the index selects or orders by a hidden member, as one from outside the schema can. */
-export function checkVisibleIndex(keyspace: Keyspace, index: string | null | undefined): void {
+/** Returns the first path of an index that is private or, as in one from outside the schema, undeclared. */
+export function hiddenPathOf(keyspace: Keyspace, index: unknown): string | undefined {
   const { model } = keyspace;
-  if (!model || typeof index !== 'string') return;
-  const fields = findIndex(keyspace, index)?.fields ?? [];
-  if (fields.every((path) => declaredTypeAt(model, namesIn(path)))) return;
-  const message = `Index "${index}" has a field that model ${model.name} does not declare, so a USER cannot query it.`;
-  throw badInput(message, 'index', { value: index });
+  if (!model || typeof index !== 'string') return undefined;
+  return findIndex(keyspace, index)?.fields.find(
+    (path) => !declaredTypeAt(publicShapeOf(model), namesIn(path)),
+  );
+}
+
+/** Throws BAD_USER_INPUT if the index selects or orders by a member that can be hidden. */
+export function checkVisibleIndex(keyspace: Keyspace, index: string | null | undefined): void {
+  const [{ model }, path] = [keyspace, hiddenPathOf(keyspace, index)];
+  if (!model || path === undefined) return;
+  const field = declaredTypeAt(model, namesIn(path))
+    ? 'a private field'
+    : `a field that model ${model.name} does not declare`;
+  throw badInput(`Index "${index}" has ${field}, so a USER cannot query it.`, 'index', {
+    value: index,
+  });
+}
+
+/** Throws BAD_USER_INPUT if a comparison with a whole record would test private fields, or have to ignore them. */
+export function checkComparable({ name, model }: Keyspace): void {
+  if (privateFieldsOf(model).length === 0) return;
+  const message = `Model ${name} has private fields, so a USER cannot expect a value. Expect the record's context instead.`;
+  throw badInput(message, 'expect');
 }
 
 /** Throws BAD_USER_INPUT if the outcome of an edit would depend on the value of a hidden member. */

@@ -42,11 +42,12 @@ export function lookupsOf(settings: KeyspaceSettings): readonly string[] {
   return [...lookupKeyspaces(compile(settings))];
 }
 
-function compile({ rules = [], conflicts }: KeyspaceSettings): RuleSet {
+function compile({ rules = [], model, conflicts }: KeyspaceSettings): RuleSet {
   const [issue] = rulesSchema.safeParse(rules).error?.issues ?? [];
   if (issue)
     throw new InvalidBackup(`Invalid ${formatPath(['rules', ...issue.path])}: ${issue.message}.`);
-  return compileRules(rules, { isLww: conflicts === 'LAST_WRITE_WINS' });
+  const options = { isLww: conflicts === 'LAST_WRITE_WINS' };
+  return [...compileRules(rules, options), ...compileRules(model?.fieldRules ?? [], options)];
 }
 
 function checkPart(label: string, check: () => unknown): void {

@@ -189,13 +189,22 @@ export function keyspaceOf(
   };
 }
 
+type Ruled = Pick<KeyspaceSettings, 'rules' | 'model'> | undefined;
+
+/** Compares the rules of two keyspaces, and those of their fields. */
+export function hasSameRules(a: Ruled, b: Ruled): boolean {
+  const textOf = (one: Ruled): string =>
+    JSON.stringify([one?.rules, one?.model?.fieldRules], ['field', 'keys', 'allow', 'when']);
+  return textOf(a) === textOf(b);
+}
+
 /** Returns `after`, with the time if it replaces the rules of a live keyspace. */
 export function withRulesTime(
   before: KeyspaceRecord | undefined,
   after: KeyspaceRecord,
   nowMs: number,
 ): KeyspaceRecord {
-  const isSame = JSON.stringify(before?.settings.rules) === JSON.stringify(after.settings.rules);
+  const isSame = hasSameRules(before?.settings, after.settings);
   return !before || before.dropped || isSame ? after : { ...after, rulesChangedAtMs: nowMs };
 }
 

@@ -15,7 +15,7 @@ import { slowWriteMs } from '../../service/write/prepared-write.ts';
 import { needsPreparation, releasesFields } from '../../metadata/keyspaces/fixed-fields.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
-import { hasChanges, targetsFor, type KeyspaceTarget } from './model-state.ts';
+import { hasChanges, isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
 import { addsMovableReference, becomesParent } from './new-cascades.ts';
 import { findNewPartitioners, type Partitioners } from './new-partitioners.ts';
 import { renewAfterMs, type PushLease } from './push-lease.ts';
@@ -139,9 +139,10 @@ async function startCascades(
   }
 }
 
-/** A gateway with the old model hides a new field from users, who would then save the record without its value. */
+/** A gateway with the old model hides a new or formerly private field from users, who would then save the record without its value. */
 function showsUsersNewFields({ existing, settings }: KeyspaceTarget): boolean {
   if (!existing?.model || !existing.rules?.length) return false;
+  if (!isSameJson(existing.model.fieldRules, settings.model?.fieldRules)) return true;
   const known = new Set(membersOf(existing.model));
   return membersOf(settings.model).some((member) => !known.has(member));
 }

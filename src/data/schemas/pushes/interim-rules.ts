@@ -1,10 +1,11 @@
 import { StoreError } from '../../../base/errors.ts';
 import { compileRules, lookupKeyspaces } from '../../rules/compile.ts';
-import type { Rule } from '../../rules/rule.ts';
-import { applyChanges } from '../../metadata/keyspaces/keyspace-record.ts';
+import { operations, type Rule } from '../../rules/rule.ts';
+import { applyChanges, hasSameRules } from '../../metadata/keyspaces/keyspace-record.ts';
 import { toSettings, type KeyspaceSettings } from '../../metadata/keyspaces/keyspace.ts';
 import { policies } from '../../metadata/policies.ts';
-import { isSameJson, type KeyspaceTarget } from './model-state.ts';
+import type { KeyspaceTarget } from './model-state.ts';
+import { maxPrivateFields, privateFieldsOf } from '../../models/field-rules.ts';
 
 /**
  * Returns the step that must come before `targets`, if any.
@@ -15,9 +16,7 @@ import { isSameJson, type KeyspaceTarget } from './model-state.ts';
  * strict as one of the two.
  */
 export function interimTargets(targets: readonly KeyspaceTarget[]): readonly KeyspaceTarget[] {
-  const changed = targets.filter(
-    ({ existing, settings }) => !isSameJson(existing?.rules, settings.rules),
-  );
+  const changed = targets.filter(({ existing, settings }) => !hasSameRules(existing, settings));
   const byName = new Map(targets.map((target) => [target.name, target]));
   // A set also visits the members that are added while it is iterated, so this follows lookups transitively.
   const reachableFrom = (start: KeyspaceTarget): ReadonlySet<KeyspaceTarget> => {
@@ -36,20 +35,43 @@ export function interimTargets(targets: readonly KeyspaceTarget[]): readonly Key
   return [...involved].flatMap((target) => {
     const { existing } = target;
     if (!existing?.rules) return [];
-    const rules = commonRules(existing, target.settings);
-    const settings = applyChanges(toSettings(existing), { rules });
+    const settings = commonSettings(toSettings(existing), target.settings);
     return [{ ...target, settings, droppedIndexes: [], addedIndexes: [] }];
   });
 }
 
-export function lookupsOf({ rules = [], conflicts }: KeyspaceSettings): readonly string[] {
-  return [...lookupKeyspaces(compileRules(rules, policies[conflicts]))];
+export function lookupsOf({ rules = [], model, conflicts }: KeyspaceSettings): readonly string[] {
+  const lists = [rules, model?.fieldRules ?? []];
+  return [...lookupKeyspaces(lists.flatMap((list) => compileRules(list, policies[conflicts])))];
 }
 
-/** Returns rules that allow at most what both keyspaces allow. If those exceed a limit, it allows nothing. */
-function commonRules(before: KeyspaceSettings, after: KeyspaceSettings): readonly Rule[] {
-  const rules = (before.rules ?? []).flatMap((old) =>
-    (after.rules ?? []).flatMap((next) => {
+/** Returns `before` with rules that allow at most what both keyspaces allow. If those exceed a limit, it allows nothing. */
+function commonSettings(before: KeyspaceSettings, after: KeyspaceSettings): KeyspaceSettings {
+  const { model, conflicts } = before;
+  const rules = commonRules(before.rules ?? [], after.rules ?? []);
+  const fieldRules = (model?.fields ?? []).flatMap(({ name: field }) =>
+    commonRules(completeRulesOf(before, field), completeRulesOf(after, field)).flatMap((rule) =>
+      rule.when === undefined ? [] : { field, ...rule },
+    ),
+  );
+  const shape = model && fieldRules.length > 0 ? { ...model, fieldRules } : undefined;
+  const fits =
+    privateFieldsOf(shape).length <= maxPrivateFields &&
+    [rules, fieldRules].every((list) => compiles(list, conflicts));
+  if (!fits) return applyChanges(before, { rules: [] });
+  return { ...applyChanges(before, { rules }), ...(shape && { model: shape }) };
+}
+
+/** Returns a field's rules, and one without a condition for the operations that they do not restrict. */
+function completeRulesOf({ model }: KeyspaceSettings, name: string): readonly Rule[] {
+  const rules = model?.fieldRules?.filter(({ field }) => field === name) ?? [];
+  const open = operations.filter((one) => !rules.some(({ allow }) => allow.includes(one)));
+  return [...rules, { keys: '**', allow: open }];
+}
+
+function commonRules(before: readonly Rule[], after: readonly Rule[]): readonly Rule[] {
+  return before.flatMap((old) =>
+    after.flatMap((next) => {
       const allow = old.allow.filter((operation) => next.allow.includes(operation));
       if (old.keys !== next.keys || allow.length === 0) return [];
       const conditions = [...new Set([old.when, next.when])].filter((when) => when !== undefined);
@@ -58,11 +80,14 @@ function commonRules(before: KeyspaceSettings, after: KeyspaceSettings): readonl
       return [{ keys: old.keys, allow, ...(when !== '' && { when }) }];
     }),
   );
+}
+
+function compiles(rules: readonly Rule[], conflicts: KeyspaceSettings['conflicts']): boolean {
   try {
-    compileRules(rules, policies[before.conflicts]);
-    return rules;
+    compileRules(rules, policies[conflicts]);
+    return true;
   } catch (error) {
-    if (error instanceof StoreError) return [];
+    if (error instanceof StoreError) return false;
     throw error;
   }
 }

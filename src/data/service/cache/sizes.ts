@@ -2,6 +2,7 @@ import type { Cell, Sibling } from '../../../replication/causality/cell.ts';
 import { detached } from '../../../base/runtime/detached.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { policies } from '../../metadata/policies.ts';
+import { privateFieldsOf } from '../../models/field-rules.ts';
 
 /**
  * Estimates the heap that a cached cell takes, with the forms of its values that readers attach to it. Strings count
@@ -9,8 +10,11 @@ import { policies } from '../../metadata/policies.ts';
  */
 export function cellBytes({ siblings, context, outcomes }: Cell, keyspace: Keyspace): number {
   // A merged document is kept beside the versions that it was computed from.
-  const copies = policies[keyspace.conflicts].merges && siblings.length > 1 ? 2 : 1;
-  const decodings = Number(keyspace.model !== undefined) + Number(keyspace.rules !== undefined);
+  const merged = Number(policies[keyspace.conflicts].merges && siblings.length > 1);
+  const masked = privateFieldsOf(keyspace.model).length > 0 ? 2 : 0;
+  const copies = 1 + merged + masked;
+  const decodings =
+    Number(keyspace.model !== undefined) + Number(keyspace.rules !== undefined) + masked;
   let bytes = 300 + 100 * context.size + 400 * (outcomes?.size ?? 0);
   for (const sibling of siblings) {
     bytes += copies * siblingBytes(sibling);

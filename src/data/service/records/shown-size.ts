@@ -6,8 +6,9 @@ import type { RecordShape } from '../../models/model.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
 import { omittedValue } from '../entry.ts';
 import type { Entry, ResponseSizeMeter } from '../store.ts';
+import { publicShapeOf } from '../../models/field-rules.ts';
 
-type Stored = Pick<Entry, 'keyspace' | 'cell'>;
+type Stored = Pick<Entry, 'keyspace' | 'cell' | 'privateBytes'>;
 
 /** The result for the last model, so that a cached version is examined once. */
 const examined = memoize<Sibling, { model?: RecordShape; bytes?: number | undefined }>(() => ({}));
@@ -24,11 +25,12 @@ export function undeclaredBytes(model: RecordShape, version: Sibling): number | 
   return Object.assign(known, { model, bytes }).bytes;
 }
 
-/** Returns the part of `valueBytes` that a user does not see. */
-export function hiddenBytesOf({ keyspace: { model }, cell }: Stored): number {
+/** Returns the part of `valueBytes` that a user does not see. Private fields are in it until the rules show them. */
+export function hiddenBytesOf({ keyspace: { model }, cell, privateBytes = 0 }: Stored): number {
   let bytes = 0;
-  if (model) for (const version of cell.siblings) bytes += undeclaredBytes(model, version) ?? 0;
-  return bytes;
+  const shown = model && publicShapeOf(model);
+  if (shown) for (const version of cell.siblings) bytes += undeclaredBytes(shown, version) ?? 0;
+  return Math.max(0, bytes - privateBytes);
 }
 
 export function shownBytesOf(entry: Stored): number {

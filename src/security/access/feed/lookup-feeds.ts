@@ -2,6 +2,7 @@ import { keyspacesDecidingReads } from '../../../data/rules/lookup-effects.ts';
 import type { KeyRef } from '../../../data/service/store.ts';
 import { lookupId } from '../lookups/lookup-reader.ts';
 import type { UserRequest } from '../user-request.ts';
+import { readingRulesOf } from '../private-fields.ts';
 
 /** A subscription that reports changes of lookups. The views of a keyspace share those with the same ID. */
 export interface LookupFeed {
@@ -24,9 +25,9 @@ export class LookupFeeds {
   readonly narrowed: readonly string[];
   readonly byId = new Map<string, LookupFeed>();
 
-  constructor({ rules, lookups }: UserRequest, narrowed: readonly string[] = []) {
+  constructor({ keyspace: own, lookups }: UserRequest, narrowed: readonly string[] = []) {
     this.narrowed = narrowed;
-    for (const keyspace of keyspacesDecidingReads(rules))
+    for (const keyspace of keyspacesDecidingReads(readingRulesOf(own)))
       if (!narrowed.includes(keyspace)) this.byId.set(keyspace, wholeFeedOf(keyspace));
     for (const { keyspace, key } of lookups.values()) {
       const id = lookupId({ keyspace, key });
@@ -39,9 +40,9 @@ export class LookupFeeds {
    * because a later row could otherwise depend on a key that has no feed.
    */
   static async narrowest(request: UserRequest): Promise<LookupFeeds> {
-    const { deps, caller, rules, lookups } = request;
+    const { deps, caller, lookups } = request;
     const spread: string[] = [];
-    for (const keyspace of keyspacesDecidingReads(rules))
+    for (const keyspace of keyspacesDecidingReads(readingRulesOf(request.keyspace)))
       if (await deps.isSpread(caller.tenant, keyspace)) spread.push(keyspace);
     return new LookupFeeds(request, lookups.size <= maxKeys ? spread : []);
   }

@@ -142,7 +142,12 @@ async function open(deps: SourceDeps, selection: Selection): Promise<Opened> {
     const isSameView = resumed?.viewId === view.id && !view.hidesMatches;
     const after = resumed?.viewId === undefined || isSameView ? resumed?.cursor : undefined;
     const source = await openSource(deps, { ...selection, args: { ...args, after } }, view);
-    return { selection, view, source, isResumed: isSameView && view.isDecided };
+    return {
+      selection,
+      view,
+      source,
+      isResumed: isSameView && view.canResume,
+    };
   } catch (error) {
     view.close();
     throw error;

@@ -9,6 +9,7 @@ import {
 import type { Entry } from '../../../data/service/store.ts';
 import type { Planner } from '../scan-plan.ts';
 import type { UserRequest } from '../user-request.ts';
+import { fieldGroupsOf } from '../private-fields.ts';
 
 /** The first change replaces the view, so later ones matter only if writes cancel all before them. */
 const maxKeys = 32;
@@ -50,7 +51,13 @@ export class Timetable {
   forecast(entry: Entry, sinceMs: number): Forecast {
     const request = this.#request;
     const access = { operation: 'READ', key: entry.key, values: request.valuesOf(entry) } as const;
-    const after = (nowMs: number) => nextChange(request.rules, requesterAt(request, nowMs), access);
+    const groups = fieldGroupsOf(request.keyspace);
+    // The fields of a hidden record must cause no gap.
+    const shown = groups.length > 0 && request.decide(access) === 'ALLOW' ? groups : [];
+    const after = (nowMs: number) =>
+      [request, ...shown]
+        .map(({ rules }) => nextChange(rules, requesterAt(request, nowMs), access))
+        .reduce((a, b) => (b.atMs < a.atMs || (b.atMs === a.atMs && b.isCertain) ? b : a));
     const writtenMs = newestTimeUs(entry.cell) / 1_000;
     const first = after(Math.min(sinceMs, Math.max(this.#startMs, writtenMs)));
     if (first.atMs > sinceMs) return { ...first, hasChanged: false };

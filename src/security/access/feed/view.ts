@@ -4,6 +4,7 @@ import { badInput, StoreError } from '../../../base/errors.ts';
 import { detached } from '../../../base/runtime/detached.ts';
 import { inSlice } from '../../../base/runtime/time-slices.ts';
 import { evictedError, type FeedMemory, type Holding } from '../../../data/feed/feed-memory.ts';
+import type { RuleSet } from '../../../data/rules/compile.ts';
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { hasSameEffect } from '../../../data/rules/lookup-effects.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
@@ -19,7 +20,14 @@ import type { UserRequest } from '../user-request.ts';
 import { withVisibleMembers } from '../visible-members.ts';
 import { LookupFeeds, type LookupFeed } from './lookup-feeds.ts';
 import { holdsThroughout, Timetable } from './timetable.ts';
-import type { SeedScan, Watched } from './watched.ts';
+import { needsRows, type SeedScan, type Watched } from './watched.ts';
+import {
+  fieldGroupsOf,
+  readableFields,
+  readingRulesOf,
+  type FieldMask,
+} from '../private-fields.ts';
+import { privateFieldsOf } from '../../../data/models/field-rules.ts';
 
 /** A change of a key, with its state unless it has only left an index selection. */
 export interface Change {
@@ -57,6 +65,10 @@ export class View {
   isFeedDown: (feed: LookupFeed) => boolean = () => false;
   readonly watched: Watched;
   readonly candidates: readonly Candidate[];
+  /** True if the user's claims and lookups decide each private field alike for all rows. */
+  readonly #decidesFields: boolean;
+  /** The rules with which a lookup or the time can show or hide a private field of a single row. */
+  readonly #fieldCandidates: readonly Candidate[];
   /** Set if the time can change the verdict on single rows. */
   timetable: Timetable | undefined;
   readonly #readsTime: boolean;
@@ -87,7 +99,7 @@ export class View {
 
   /** Throws BAD_USER_INPUT if a list of keys needs too many lookups. The caller must close the view. */
   static async open(request: UserRequest, watched: Watched, memory?: FeedMemory): Promise<View> {
-    const candidates = await request.settle(
+    const plan = await request.settle(
       () => planView(request, watched),
       () => true,
     );
@@ -96,7 +108,7 @@ export class View {
       const message = `The access rules need ${size} lookups for these keys (limit ${maxLookups}). Watch fewer keys in one subscription.`;
       throw badInput(message, 'keys', { limit: maxLookups, value: size });
     }
-    const view = new View(request, watched, candidates, memory);
+    const view = new View(request, watched, plan, memory);
     // If a read fails, the view checks each row and follows whole keyspaces.
     await view.#simplify().catch((error: unknown) => {
       if (error instanceof StoreError) return;
@@ -111,21 +123,28 @@ export class View {
   private constructor(
     request: UserRequest,
     watched: Watched,
-    candidates: readonly Candidate[],
+    plan: ViewPlan,
     feedMemory: FeedMemory | undefined,
   ) {
+    const { candidates } = plan;
     this.request = request;
+    const undecided = plan.fields.flatMap((some) => (allowsEveryKey(some) ? [] : some));
+    this.#decidesFields = undecided.length === 0;
+    this.#fieldCandidates = undecided.filter(
+      ({ rule: { condition } }) => !!condition?.lookups.length || condition?.variables.has('now'),
+    );
     // An index is not ordered by key, so no extent can leave out its hidden keys.
     this.isDecided =
-      watched.kind === 'index'
+      this.#fieldCandidates.length === 0 &&
+      (watched.kind === 'index'
         ? allowsEveryKey(candidates)
-        : candidates.every(({ isDecided }) => isDecided);
-    this.id = idOf(candidates);
+        : candidates.every(({ isDecided }) => isDecided));
+    this.id = idOf(plan);
     this.feeds = new LookupFeeds(request);
     this.#version = request.keyspace.version ?? 0;
     this.watched = watched;
     this.candidates = candidates;
-    const rules = request.rules.filter(({ allow }) => allow.includes('READ'));
+    const rules = readingRulesOf(request.keyspace).filter(({ allow }) => allow.includes('READ'));
     this.#readsTime = rules.some(({ condition }) => condition?.variables.has('now'));
     this.#changesOften = this.#readsTime && rules.some(changesOften);
     this.#checkedMs = request.nowMs;
@@ -156,6 +175,16 @@ export class View {
   /** True if the view filters an index. The feed's cursors, and its events after resuming, depend on hidden matches. */
   get hidesMatches(): boolean {
     return this.watched.kind === 'index' && !this.isDecided;
+  }
+
+  /** True if an earlier view with the same ID has shown the same. */
+  get canResume(): boolean {
+    return this.isDecided && this.#decidesFields;
+  }
+
+  /** The candidates whose rows a seed must read, even without a filter. */
+  get candidatesToScan(): readonly Candidate[] {
+    return this.#fieldCandidates.length > 0 ? this.candidates : this.candidates.filter(needsRows);
   }
 
   get isOutdated(): boolean {
@@ -228,7 +257,7 @@ export class View {
     for await (const { entries, isLast } of rows) {
       if (entries.length > 0 && (await this.#followMatches('DENY'))) break;
       const { nowMs } = request;
-      const verdicts = await this.#settle(() => entries.map((row) => request.allows('READ', row)));
+      const verdicts = await this.#settle(() => entries.map((row) => this.#evaluate(row)));
       if (this.#hasTooManyLookups(scale)) return '';
       for (const [at, entry] of entries.entries()) {
         if (await this.#schedule(entry, nowMs)) this.#hasPastChange = true;
@@ -262,7 +291,9 @@ export class View {
 
   /** The view's model is as recent as its rules, and the one in the feed's entry may be older. */
   visiblePart(entry: Entry): Entry {
-    return withVisibleMembers(this.request.visiblePart(entry), this.request.keyspace.model);
+    const { request } = this;
+    const readable = readableFields(request, entry);
+    return withVisibleMembers(request.visiblePart(entry), request.keyspace.model, readable);
   }
 
   decideByKey(key: string): RuleVerdict | Promise<RuleVerdict> {
@@ -272,6 +303,8 @@ export class View {
   /** Returns true if the user has had the same access throughout, provided that both views show the same keys. */
   continues(old: View): boolean {
     if (old.#isInterrupted || this.id !== old.id || this.isUniform !== old.isUniform) return false;
+    const [now, before] = [this.request.keyspace, old.request.keyspace];
+    if (!this.#decidesFields && shapeTextOf(now) !== shapeTextOf(before)) return false;
     return this.isUniform || this.request.rules === old.request.rules;
   }
 
@@ -323,7 +356,7 @@ export class View {
   }
 
   readonly #hasSameEffect = ({ keyspace, result }: Lookup, state: LookupResult): boolean =>
-    hasSameEffect(this.request.rules, this.request, keyspace, [result, state]);
+    hasSameEffect(readingRulesOf(this.request.keyspace), this.request, keyspace, [result, state]);
 
   #statesSince(known: Lookup, reads: ReadonlyMap<string, Lookup>): LookupResult[] | undefined {
     const latest = reads.get(lookupId(known));
@@ -354,9 +387,7 @@ export class View {
   async #lookupsRevealing({ key, entry }: Change, isHeld: boolean): Promise<readonly Lookup[]> {
     const { request } = this;
     const isAllowed = (): boolean =>
-      entry
-        ? request.allows('READ', entry)
-        : request.decide({ operation: 'READ', key }) === 'ALLOW';
+      entry ? this.#evaluate(entry) : request.decide({ operation: 'READ', key }) === 'ALLOW';
     const allowing = await this.#settle(() => request.lookups.allowing(isAllowed));
     // The user also hears when a visible key leaves, and the view does not know which lookups had made it visible.
     const mayLeave = isHeld || (!entry && this.isUniform);
@@ -364,7 +395,14 @@ export class View {
   }
 
   #shows(entry: Entry): boolean | Promise<boolean> {
-    return this.#settle(() => this.request.allows('READ', entry));
+    return this.#settle(() => this.#evaluate(entry));
+  }
+
+  /** Returns whether the user may read the entry. If so, it also asks for the lookups that `visiblePart` needs. */
+  #evaluate(entry: Entry): boolean {
+    const isShown = this.request.allows('READ', entry);
+    if (isShown && this.#looksUp) readableFields(this.request, entry);
+    return isShown;
   }
 
   /** Returns true if the time had changed the verdict before `sinceMs`. */
@@ -382,7 +420,9 @@ export class View {
   }
 
   #untrackedRules(): readonly Candidate[] {
-    return this.#isPartial ? this.candidates.filter(({ isDecided }) => !isDecided) : [];
+    return this.#isPartial
+      ? [...this.candidates, ...this.#fieldCandidates].filter(({ isDecided }) => !isDecided)
+      : [];
   }
 
   #hasSamePlan(planner?: Planner): boolean {
@@ -402,7 +442,7 @@ export class View {
         () => watched.decideMatches?.(trial) ?? 'UNDECIDED',
         (verdict) => verdict === 'DENY',
       );
-      await this.#followMatches('ALLOW');
+      if (this.#fieldCandidates.length === 0) await this.#followMatches('ALLOW');
     }
     if (this.isUniform && this.#looksUp && !this.#readsTime)
       this.feeds = await LookupFeeds.narrowest(request);
@@ -461,17 +501,31 @@ export class View {
   }
 }
 
-function planView(
-  request: UserRequest,
-  watched: Watched,
-  planner: Planner = request,
-): readonly Candidate[] {
-  return watched.bounds.flatMap((bounds) =>
-    planScan(request.rules, planner, { operation: 'READ', bounds }),
-  );
+interface ViewPlan {
+  readonly candidates: readonly Candidate[];
+  /** The names of the private fields, and the masks of their groups. */
+  readonly privateFields: readonly (string | FieldMask)[];
+  /** The candidates of each group, for each of the watched ranges. */
+  readonly fields: readonly (readonly Candidate[])[];
 }
 
-function idOf(candidates: readonly Candidate[]): string {
-  const parts = candidates.map(({ rule, bounds, isDecided }) => [rule.keys, bounds, isDecided]);
+function planView(request: UserRequest, watched: Watched, planner: Planner = request): ViewPlan {
+  const plan = (rules: RuleSet) =>
+    watched.bounds.map((bounds) => planScan(rules, planner, { operation: 'READ', bounds }));
+  const { keyspace } = request;
+  const groups = fieldGroupsOf(keyspace);
+  return {
+    candidates: plan(request.rules).flat(),
+    privateFields: [...privateFieldsOf(keyspace.model), ...groups.map(({ mask }) => mask)],
+    fields: groups.flatMap(({ rules }) => plan(rules)),
+  };
+}
+
+function idOf({ candidates, privateFields, fields }: ViewPlan): string {
+  const parts = [
+    ...candidates.map(({ rule, bounds, isDecided }) => [rule.keys, bounds, isDecided]),
+    ...privateFields,
+    ...fields.map((some) => allowsEveryKey(some) || some.length),
+  ];
   return hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 16);
 }

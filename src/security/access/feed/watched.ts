@@ -80,14 +80,19 @@ export function parseWatched(keyspace: Keyspace, args: ChangesArguments): Watche
 
 /** Yields the scans that can seed a view, cheapest first. A later one serves after a refusal or a limit. */
 export function* seedScans(
-  view: { request: UserRequest; watched: Watched; candidates: readonly Candidate[] },
+  view: {
+    request: UserRequest;
+    watched: Watched;
+    candidates: readonly Candidate[];
+    candidatesToScan: readonly Candidate[];
+  },
   { filter, fits }: { filter: LiveFilter | undefined; fits?: unknown },
   named: ConsistencyOptions | undefined,
 ): Generator<SeedScan> {
   const { request, watched } = view;
   const { deps, keyspace } = request;
   const { metrics, random } = deps.coordinator;
-  const candidates = filter ? view.candidates : view.candidates.filter(needsRows);
+  const candidates = filter ? view.candidates : view.candidatesToScan;
   const options = { candidates, level: named ?? { level: deps.lookupReader.levelFor(keyspace) } };
   const isWide = watched.isWholeKeyspace === true || fits !== undefined;
   const own = (isWide || !!filter) && candidates.length > 0 && ownIndexRanges(request);
@@ -120,7 +125,7 @@ function scannableWindow(request: UserRequest, filter: LiveFilter | undefined) {
   return { ...filter.window.scan, size: filter.window.size };
 }
 
-function needsRows({ isDecided, rule: { condition } }: Candidate): boolean {
+export function needsRows({ isDecided, rule: { condition } }: Candidate): boolean {
   if (isDecided || !condition) return false;
   const { variables, lookups } = condition;
   return variables.has('value') || variables.has('now') || lookups.length > 0;

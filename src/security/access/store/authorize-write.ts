@@ -32,6 +32,7 @@ import { createGuard } from './write-guard.ts';
 import { derivedId } from '../../../data/models/derived-id.ts';
 import { namedRecord } from '../../../data/service/records/upsert.ts';
 import { authorOf, withAuthor } from '../../../data/service/records/protected-write.ts';
+import { checkCurrentFields, decideFields } from './written-fields.ts';
 
 /** Replaces the corresponding arguments of an authorized write. */
 export type WriteOverrides = Pick<WriteOptions, 'guard' | 'idempotencyKey' | 'context'>;
@@ -71,6 +72,7 @@ export async function authorizeWrite(
   const { keyspace } = request;
   checkKey(key);
   checkWriteOptions(write);
+  checkCurrentFields(keyspace.model, write);
   const idempotencyKey = scopeIdempotencyKey(request.caller, write);
 
   const known = knownFieldsOf(request, write);
@@ -127,11 +129,17 @@ function decideUnread(
   if (value === null) return request.decide({ operation: 'DELETE', key });
   const newValue = knownValue(request.keyspace, write);
   const verdictOn = (state: KeyState): RuleVerdict => {
+    const ofFields = decideFields(request, write, {
+      exists: state !== 'absent',
+      newValue,
+      ...known,
+    });
+    if (ofFields.verdict === 'DENY') return 'DENY';
     for (const { operation } of requirementsOf(write, state, request.keyspace)) {
       const verdict = request.decide({ operation, key, newValue, ...known });
       if (verdict !== 'ALLOW') return verdict;
     }
-    return 'ALLOW';
+    return ofFields.verdict;
   };
   const [ifAbsent, ifStored] = [verdictOn('absent'), verdictOn('permanent')];
   return ifAbsent === ifStored ? ifAbsent : 'UNDECIDED';
@@ -176,8 +184,9 @@ function contextOfHidden(request: UserRequest, write: IntendedWrite): string | u
 }
 
 function denialOf(request: UserRequest, write: IntendedWrite): Error {
-  const advice = write.ttlSeconds === undefined ? undefined : requirements.expire.advice;
-  return request.denial(deniedWrite(write, advice));
+  const ofFields = decideFields(request, write, { exists: true, ...knownFieldsOf(request, write) });
+  const ofExpiry = write.ttlSeconds === undefined ? undefined : requirements.expire;
+  return request.denial(deniedWrite(write, ofFields.verdict === 'DENY' ? ofFields : ofExpiry));
 }
 
 /** Gives each user separate idempotency keys, so that one user's key reveals nothing about another's writes. */

@@ -54,6 +54,8 @@ export function requirementsOf(
   return removesExpiry ? [update, extend] : [update];
 }
 
-export function deniedWrite({ key, value }: IntendedWrite, advice: string | undefined): Denied {
-  return value === null ? { action: 'delete', key } : { action: 'write', key, advice };
+export type Reason = Pick<Denied, 'advice' | 'field'>;
+
+export function deniedWrite({ key, value }: IntendedWrite, { advice, field }: Reason = {}): Denied {
+  return value === null ? { action: 'delete', key } : { action: 'write', key, advice, field };
 }

@@ -1,17 +1,20 @@
 import { requestTimes } from '../../../data/service/request/request-plan.ts';
 import { withOptions } from '../../../data/service/call.ts';
-import type { Call, GetManyResult, KeyRef } from '../../../data/service/store.ts';
+import type { Call, Entry, GetManyResult, KeyRef } from '../../../data/service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import type { LookupMemory } from '../lookups/lookup-memory.ts';
 import { withoutReplicaActivity } from '../redact.ts';
 import { TimeLimit } from '../time-limit.ts';
 import { startUserRequest, type UserRequest } from '../user-request.ts';
+import type { Responses } from './responses.ts';
 import { withSessionAfterFilter } from './visible-session.ts';
+import { hasPrivateFields } from '../private-fields.ts';
 
 export interface UserCall {
   readonly call: Call;
   readonly deps: AccessDeps;
   readonly memory: LookupMemory;
+  readonly responses: Responses;
 }
 
 /** The rules of each keyspace that a transaction or snapshot names, under one deadline. */
@@ -49,6 +52,12 @@ export class KeyspaceRequests {
     const request = this.#requests.get(keyspace);
     if (!request) throw new Error(`Keyspace "${keyspace}" is not part of the request.`);
     return request;
+  }
+
+  /** Returns the entries that have private fields, by the request of their keyspace. */
+  withPrivateFields(entries: readonly Entry[]): readonly [UserRequest, readonly Entry[]][] {
+    const groups = Map.groupBy(entries, ({ keyspace }) => this.of(keyspace.name));
+    return [...groups].filter(([request]) => hasPrivateFields(request));
   }
 
   remaining(call: Call): Call {

@@ -12,6 +12,7 @@ import type {
   Page,
   PutManyResult,
   RangeResult,
+  ResponseSizeMeter,
   SnapshotResult,
   StoreResult,
   StoreWriteResult,
@@ -19,10 +20,15 @@ import type {
   WriteRef,
 } from '../../../data/service/store.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
-import { publicMessage, redactError, redactReceipt } from '../redact.ts';
+import { absentEntry, publicMessage, redactError, redactReceipt } from '../redact.ts';
 import { userTransactionId } from '../transaction-id.ts';
+import type { UserRequest } from '../user-request.ts';
 import { withVisibleMembers } from '../visible-members.ts';
 import type { Written } from './write-keys.ts';
+import { StoreError } from '../../../base/errors.ts';
+import { privateFieldsOf } from '../../../data/models/field-rules.ts';
+import { maxBatchSize } from '../../../data/service/request/validation.ts';
+import { readableFieldsOfEach } from '../private-fields.ts';
 
 /**
  * Converts the store's results into one user's responses. It encrypts tokens, which contain key names, binds write IDs
@@ -32,10 +38,52 @@ import type { Written } from './write-keys.ts';
 export class Responses {
   readonly #signer: Signer;
   readonly #caller: Caller;
+  #revealed: Map<Entry, Entry> | undefined;
 
   constructor(signer: Signer, caller: Caller) {
     this.#signer = signer;
     this.#caller = caller;
+  }
+
+  /**
+   * Applies the rules of private fields to entries that the response will have. Without this call, those fields are
+   * null. Throws if a lookup fails, or if `meter` has no capacity for the fields.
+   */
+  async reveal(
+    request: UserRequest,
+    entries: readonly Entry[],
+    meter?: ResponseSizeMeter,
+  ): Promise<void> {
+    const { model } = request.keyspace;
+    if (privateFieldsOf(model).length === 0) return;
+    const revealed = (this.#revealed ??= new Map());
+    let bytes = 0;
+    for (let start = 0; start < entries.length; start += maxBatchSize) {
+      const batch = entries.slice(start, start + maxBatchSize);
+      const masks = await request.checkTogether(batch, (some) =>
+        readableFieldsOfEach(request, some),
+      );
+      batch.forEach((entry, at) => {
+        // During a push, the fields must follow the same version of the rules as their record.
+        if (masks[at] === 0 && entry.keyspace.model === model) return;
+        const visible = withVisibleMembers(entry, model, masks[at]);
+        revealed.set(entry, visible);
+        bytes += visible.privateBytes ?? 0;
+      });
+    }
+    if (bytes > 0) meter?.add(bytes);
+  }
+
+  /** The writes have been applied, so a failed lookup hides their entries instead of failing the request. */
+  revealWritten(request: UserRequest, entries: readonly Entry[]): Promise<void> {
+    return this.reveal(request, entries).catch((error: unknown) => {
+      if (!(error instanceof StoreError)) throw error;
+      for (const entry of entries) this.#revealed?.set(entry, absentEntry(entry));
+    });
+  }
+
+  visible(entry: Entry): Entry {
+    return this.#revealed?.get(entry) ?? withVisibleMembers(entry);
   }
 
   token(token: string): string {
@@ -55,11 +103,11 @@ export class Responses {
   }
 
   entry(result: EntryResult): EntryResult {
-    return Object.assign(this.common(result), { entry: withVisibleMembers(result.entry) });
+    return Object.assign(this.common(result), { entry: this.visible(result.entry) });
   }
 
   entries(result: GetManyResult): GetManyResult {
-    const entries = result.entries.map((entry) => withVisibleMembers(entry));
+    const entries = result.entries.map((entry) => this.visible(entry));
     return Object.assign(this.common(result), { entries });
   }
 
@@ -156,7 +204,7 @@ class UserEdge {
   readonly #edge: RangeResult['edges'][number];
 
   constructor(responses: Responses, edge: RangeResult['edges'][number]) {
-    this.entry = withVisibleMembers(edge.entry);
+    this.entry = responses.visible(edge.entry);
     this.#responses = responses;
     this.#edge = edge;
   }
@@ -177,7 +225,7 @@ class UserWriteResponse {
   #session: string | undefined;
 
   constructor(responses: Responses, { result, entry }: Written) {
-    this.entry = withVisibleMembers(entry);
+    this.entry = responses.visible(entry);
     this.receipt = redactReceipt(result.receipt);
     this.applied = !('applied' in result) || result.applied;
     // It counts stored versions, so it is hidden along with the entry.

@@ -12,7 +12,7 @@ export async function snapshotKeys(
   userCall: UserCall,
   request: Request<'snapshot'>,
 ): Promise<SnapshotResult> {
-  const { deps, call } = userCall;
+  const { deps, call, responses } = userCall;
   const { keys, hold = [] } = request;
   checkKeyCount(keys.length, 'keys');
   for (const { key } of keys) checkKey(key, 'keys');
@@ -31,7 +31,12 @@ export async function snapshotKeys(
   // A lookup may change during the read, and the rules may then need the values after all.
   const isFinal =
     isReadable && keys.every(({ keyspace }) => requests.of(keyspace).lookups.size === 0);
-  if (isFinal) return deps.store.read(requests.remaining(call), read);
+  const revealing = async (found: SnapshotResult): Promise<SnapshotResult> => {
+    for (const [own, group] of requests.withPrivateFields(found.entries))
+      await responses.reveal(own, group, call.responseSize);
+    return found;
+  };
+  if (isFinal) return revealing(await deps.store.read(requests.remaining(call), read));
   const unfiltered = requests.remaining(unfilteredCall(call));
   const result = await deps.store.read(unfiltered, { ...read, omitValues: false });
   const visible = await visibleAmong(requests, result.entries);
@@ -41,7 +46,7 @@ export async function snapshotKeys(
       : absentEntry(entry),
   );
   const filtered = await requests.afterFilter({ entries, receipt: result.receipt }, call);
-  return { ...filtered, ticket: result.ticket };
+  return revealing({ ...filtered, ticket: result.ticket });
 }
 
 /**

@@ -40,8 +40,15 @@ export async function transactKeys(
 ): Promise<TransactResult> {
   const named = transactionKeys(args);
   const requests = await KeyspaceRequests.start(userCall, named, { isWrite: true });
-  const transaction = { ...userCall, requests, named, args };
-  const ordered = orderWrites(userCall.deps, requests, args.writes);
+  const result = await runEitherWay({ ...userCall, requests, named, args });
+  for (const [request, entries] of requests.withPrivateFields(result.entries))
+    await userCall.responses.revealWritten(request, entries);
+  return result;
+}
+
+async function runEitherWay(transaction: UserTransaction): Promise<TransactResult> {
+  const { deps, requests, named, args } = transaction;
+  const ordered = orderWrites(deps, requests, args.writes);
   if (!ordered) return run(transaction, []);
   const positionOf = ({ details }: StoreError): number =>
     named.findIndex(

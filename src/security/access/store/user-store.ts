@@ -2,13 +2,14 @@ import { StoreError } from '../../../base/errors.ts';
 import { withoutBound } from '../../../data/service/call.ts';
 import { isInConflict } from '../../../data/service/entry.ts';
 import { requestTimes } from '../../../data/service/request/request-plan.ts';
-import { toData } from '../../../data/service/store-layer.ts';
+import { toData, type Handler } from '../../../data/service/store-layer.ts';
 import type {
   Call,
   Caller,
   Data,
   Entry,
   KeyWrite,
+  Page,
   RangeResult,
   Request,
   StoreLayer,
@@ -30,6 +31,8 @@ import { Responses } from './responses.ts';
 import { snapshotKeys } from './snapshot-keys.ts';
 import { transactKeys } from './transact-keys.ts';
 import { writeKey, writeKeys } from './write-keys.ts';
+import { hasPrivateFields } from '../private-fields.ts';
+import { hiddenPathOf } from '../visible-members.ts';
 
 /** The methods that a USER may call. None passes a request through without a decision, and all others are refused. */
 export type UserStore = Data & Tokens & Pick<StoreLayer, 'keyspace' | 'readableRecords'>;
@@ -76,48 +79,44 @@ export function notForUsers(): Promise<never> {
 
 function createUserData(deps: AccessDeps): Data {
   const { store } = deps;
-  const get = withRules(deps, async (request, read: Request<'get'>, call, responses) =>
-    responses.entry(await getKey(request, read, call)),
-  );
-  const scan = withRules(deps, async (request, page: PageRequest, call, responses) =>
-    responses.range(await scanVisible(request, page, call)),
-  );
-  const write = withRules(deps, async (request, intended: KeyWrite, call, responses) =>
-    responses.write(await writeKey(request, intended, call)),
-  );
+  const get = withRules(deps, async (request, read: Request<'get'>, call, responses) => {
+    const result = await getKey(request, read, call);
+    if (hasPrivateFields(request))
+      await responses.reveal(request, [result.entry], call.responseSize);
+    return responses.entry(result);
+  });
+  const scan = withRules(deps, async (request, page: PageRequest, call, responses) => {
+    const result = await scanVisible(request, page, call);
+    if (hasPrivateFields(request))
+      await responses.reveal(request, entriesOf(result), call.responseSize);
+    return responses.range(result);
+  });
+  const write = withRules(deps, async (request, intended: KeyWrite, call, responses) => {
+    const result = await writeKey(request, intended, call);
+    if (hasPrivateFields(request)) await responses.revealWritten(request, [result.entry]);
+    return responses.write(result);
+  });
   return toData({
     get,
-    getEach: withRules(deps, async (request, read, call, responses) => {
-      const { keys } = read;
-      const readApart = () => {
-        const { keyspace, omitValues, isUnlisted, prefersUnlisted } = read;
-        const each = { kind: 'get', keyspace, omitValues, isUnlisted, prefersUnlisted } as const;
-        const reads = keys.map((key) => get(request.remaining(call), { ...each, key }));
-        return Promise.all(reads.map((one) => one.catch((error: unknown) => error as Error)));
-      };
-      request.sharePolls(call);
-      if (!(await areReadable(request, keys).catch(() => false))) return readApart();
-      const reading = store
-        .read(request.remaining(call), read)
-        .then((results) =>
-          results.map((result) =>
-            result instanceof Error ? (responses.error(result) as Error) : responses.entry(result),
-          ),
-        );
-      return request.confirmRead(reading, () => allowsKeys(request, keys), readApart);
+    getEach: createGetEach(deps, get),
+    getMany: withRules(deps, async (request, read, call, responses) => {
+      const result = await getKeys(request, read, call);
+      if (hasPrivateFields(request))
+        await responses.reveal(request, result.entries, call.responseSize);
+      return responses.entries(result);
     }),
-    getMany: withRules(deps, async (request, read, call, responses) =>
-      responses.entries(await getKeys(request, read, call)),
-    ),
     snapshot: (call, read) =>
       respond(deps, call.caller, async (responses, memory) =>
-        responses.snapshot(await snapshotKeys({ call, deps, memory }, read)),
+        responses.snapshot(await snapshotKeys({ call, deps, memory, responses }, read)),
       ),
     range: scan,
     find: scan,
-    findEach: withRules(deps, async (request, args, call, responses) =>
-      responses.pages(await findEachVisible(request, args, call)),
-    ),
+    findEach: withRules(deps, async (request, args, call, responses) => {
+      const result = await findEachVisible(request, args, call);
+      if (hasPrivateFields(request))
+        await responses.reveal(request, result.pages.flatMap(entriesOf), call.responseSize);
+      return responses.pages(result);
+    }),
     count: withRules(deps, async (request, args, call, responses) => {
       const result = await countVisible(request, args, call);
       return result && Object.assign(responses.common(result), { counted: result.counted });
@@ -127,9 +126,15 @@ function createUserData(deps: AccessDeps): Data {
     update: write,
     delete: write,
     compareAndSet: write,
-    putMany: withRules(deps, async (request, batch, call, responses) =>
-      responses.batch(await writeKeys(request, batch, call)),
-    ),
+    putMany: withRules(deps, async (request, batch, call, responses) => {
+      const result = await writeKeys(request, batch, call);
+      if (hasPrivateFields(request))
+        await responses.revealWritten(
+          request,
+          result.results.flatMap((item) => ('result' in item ? item.result.entry : [])),
+        );
+      return responses.batch(result);
+    }),
     deleteMany: withRules(deps, async (request, args, call, responses) =>
       responses.deletion(await deleteKeys(request, args, call)),
     ),
@@ -140,7 +145,7 @@ function createUserData(deps: AccessDeps): Data {
     }),
     transact: (call, args) =>
       respond(deps, call.caller, async (responses, memory) =>
-        responses.transaction(await transactKeys({ call, deps, memory }, args)),
+        responses.transaction(await transactKeys({ call, deps, memory, responses }, args)),
       ),
     // The write ID proves that the write was the caller's own, so it can be resolved even after access has ended.
     resolveWrite: (call, ref) =>
@@ -151,6 +156,35 @@ function createUserData(deps: AccessDeps): Data {
       ),
   });
 }
+
+function createGetEach(
+  deps: AccessDeps,
+  get: Handler<Request<'get'>>,
+): Handler<Request<'getEach'>> {
+  return withRules(deps, async (request, read, call, responses) => {
+    const { keys } = read;
+    const readApart = () => {
+      const { keyspace, omitValues, isUnlisted, prefersUnlisted } = read;
+      const each = { kind: 'get', keyspace, omitValues, isUnlisted, prefersUnlisted } as const;
+      const reads = keys.map((key) => get(request.remaining(call), { ...each, key }));
+      return Promise.all(reads.map((one) => one.catch((error: unknown) => error as Error)));
+    };
+    request.sharePolls(call);
+    if (!(await areReadable(request, keys).catch(() => false))) return readApart();
+    const reading = deps.store.read(request.remaining(call), read).then(async (results) => {
+      if (hasPrivateFields(request)) {
+        const entries = results.flatMap((result) => (result instanceof Error ? [] : result.entry));
+        await responses.reveal(request, entries, call.responseSize);
+      }
+      return results.map((result) =>
+        result instanceof Error ? (responses.error(result) as Error) : responses.entry(result),
+      );
+    });
+    return request.confirmRead(reading, () => allowsKeys(request, keys), readApart);
+  });
+}
+
+const entriesOf = ({ edges }: Page): Entry[] => edges.map(({ entry }) => entry);
 
 async function areReadable(request: UserRequest, keys: readonly string[]): Promise<boolean> {
   return checkKeys(request, keys);
@@ -209,15 +243,16 @@ async function respond<Result>(
   }
 }
 
-/** Returns the `existingKey` of a UNIQUE_VIOLATION's details, or undefined unless the user may read that key now. */
+/** Returns the `existingKey` of a UNIQUE_VIOLATION's details, or undefined unless the user may read that key and its index now. */
 async function readableExistingKey(
   deps: AccessDeps,
   caller: Caller,
-  { keyspace, existingKey: key }: StoreError['details'],
+  { keyspace, index, existingKey: key }: StoreError['details'],
 ): Promise<string | undefined> {
   if (typeof keyspace !== 'string' || typeof key !== 'string') return undefined;
   try {
     const request = await startUserRequest(deps, caller, keyspace);
+    if (hiddenPathOf(request.keyspace, index) !== undefined) return undefined;
     if (await checkKeys(request, [key])) return key;
     const level = quorumLevelOf(request.keyspace);
     const { entry } = await deps.unlimitedStore.get(caller, { keyspace, key }, { level });

@@ -9,13 +9,14 @@ import {
   requirementsOf,
   type IntendedWrite,
   type KeyState,
-  type Requirement,
+  type Reason,
 } from './intended-write.ts';
+import { decideFields } from './written-fields.ts';
 
 export function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
   const { key } = write;
   /** The reason for the latest refusal of a value. */
-  let unmet: Requirement | undefined;
+  let unmet: Reason | undefined;
   // Until its lookups are read, a writer must not get a mere reader's response, which no idempotency record keeps.
   let awaitsLookups = false;
   return {
@@ -35,9 +36,14 @@ export function createGuard(request: UserRequest, write: IntendedWrite): WriteGu
       if (write.ttlSeconds !== undefined) return 'UNDECIDED';
       const values = request.valuesOf(before);
       const operation = write.value === null ? 'DELETE' : 'UPDATE';
-      return request.decide({ operation, key, values, newValue: values[0], knownFields });
+      const known = { values, newValue: values[0], knownFields };
+      const verdict = request.decide({ operation, key, ...known });
+      if (verdict !== 'ALLOW' || operation === 'DELETE') return verdict;
+      const ofFields = decideFields(request, write, { exists: true, ...known });
+      unmet = ofFields;
+      return ofFields.verdict;
     },
-    denial: () => request.denial(deniedWrite(write, unmet?.advice)),
+    denial: () => request.denial(deniedWrite(write, unmet)),
     lacksInputs: () => request.lookups.hasMissing,
     refresh: () => refreshLookups(request),
   };
@@ -49,15 +55,19 @@ function findUnmet(
   write: IntendedWrite,
   before: Entry,
   newValue: JsonInput,
-): Requirement | undefined {
+): Reason | undefined {
   const state = stateOf(before);
-  return requirementsOf(write, state, request.keyspace).find((requirement) => {
+  const unmet = requirementsOf(write, state, request.keyspace).find((requirement) => {
     const { operation } = requirement;
     if (requirement !== requirements.expire) return !request.allows(operation, before, newValue);
     // A new key has no stored value, so its expiry is decided on the value that would expire.
     const values = state === 'absent' ? [newValue] : request.valuesOf(before);
     return request.decide({ operation, key: write.key, values }) !== 'ALLOW';
   });
+  if (unmet ?? !request.keyspace.model?.fieldRules) return unmet;
+  const known = { exists: state !== 'absent', values: request.valuesOf(before), newValue };
+  const ofFields = decideFields(request, write, known);
+  return ofFields.verdict === 'ALLOW' ? undefined : ofFields;
 }
 
 function stateOf({ live }: Entry): KeyState {

@@ -16,7 +16,7 @@ import type {
 } from '../../../data/service/store.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
-import { withVisibleMembers } from '../visible-members.ts';
+import { checkComparable, withVisibleMembers } from '../visible-members.ts';
 import { authorizeWrite, isEmptyContext, type AuthorizedWrite } from './authorize-write.ts';
 import type { IntendedWrite } from './intended-write.ts';
 
@@ -73,7 +73,10 @@ export function expectationOf(
   request: UserRequest,
   { key, expect }: Pick<CompareAndSetArguments, 'key' | 'expect'>,
 ): Expectation {
-  if ('value' in expect) return { ...expect, asSeen: withVisibleMembers };
+  if ('value' in expect) {
+    checkComparable(request.keyspace);
+    return { ...expect, asSeen: withVisibleMembers };
+  }
   // A deleted key may have looked as if it was never written, so its empty context means "still absent".
   const isAbsent = 'context' in expect && isEmptyContext(request, key, expect.context);
   return isAbsent ? { absent: true } : expect;

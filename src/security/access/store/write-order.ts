@@ -1,8 +1,8 @@
-import { lookupKeyspaces } from '../../../data/rules/compile.ts';
 import type { KeyRef, WriteOrder } from '../../../data/service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import { WriteResults, type EarlierWrites } from '../lookups/write-results.ts';
 import type { KeyspaceRequests } from './keyspace-requests.ts';
+import { lookedUpBy } from '../rule-sets.ts';
 
 /** A write of a transaction whose lookups see the writes before it. */
 export interface OrderedWrite {
@@ -25,8 +25,8 @@ export function orderWrites(
   writes: readonly KeyRef[],
 ): readonly OrderedWrite[] | undefined {
   const keys = writes.map(({ keyspace: name, key }) => {
-    const { keyspace, rules } = requests.of(name);
-    return { keyspace, key, lookups: lookupKeyspaces(rules) };
+    const { keyspace } = requests.of(name);
+    return { keyspace, key, lookups: lookedUpBy(keyspace) };
   });
   const sources = keys.map(({ lookups }, position) =>
     keys.slice(0, position).filter(({ keyspace }) => lookups.has(keyspace.name)),

@@ -22,6 +22,7 @@ import { allOf } from '../queries/arguments.ts';
 import { toRow } from '../../../query-runner/rows.ts';
 import { queryRunnerFor } from '../queries/operation-runner.ts';
 import { orderedScanOf, sourcesOf } from './live-sources.ts';
+import { canUseIndex, checkPublicQuery } from '../../../query-runner/private-fields.ts';
 
 export interface LiveScope {
   readonly context: RequestContext;
@@ -36,7 +37,12 @@ const seedPageSize = 1_000;
 
 /** Returns what the feed needs to follow a filter as the subscriber. Throws BAD_USER_INPUT. */
 export function toLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
-  const value = countRelations(selection.filter);
+  const { model, filter, window } = selection;
+  checkPublicQuery(
+    { caller: scope.context.principal, models: scope.models },
+    { model: model.name, filter, order: window?.order ?? [] },
+  );
+  const value = countRelations(filter);
   if (value <= maxRelations) return createLiveFilter(selection, scope);
   throw badInput(
     `Argument "where" has too many conditions on relations for a subscription: ${value} (limit ${maxRelations}). Combine those on one relation with "or".`,
@@ -77,13 +83,16 @@ interface Selection {
 
 function createLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
   const { model, filter, link, window } = selection;
+  const indexes = model.indexes.filter((one) => canUseIndex(scope.context.principal, model, one));
+  const planned = indexes.length < model.indexes.length ? { ...model, indexes } : model;
   const joins = relationsIn(filter).map((one) => ({ ...joinOf(scope.models, model, one), ...one }));
   const related = joins.map(({ target, filter: own, theirs }) => ({
     keyspace: target.name,
     ...createLiveFilter({ model: target, filter: own, link: theirs }, scope),
   }));
   const meaning = [
-    model.shape,
+    // A cursor ends with a hash of this, with which a user could test a guess at a rule.
+    { ...model.shape, fieldRules: undefined },
     filter,
     link,
     joins.map(({ own }) => own),
@@ -91,8 +100,8 @@ function createLiveFilter(selection: Selection, scope: LiveScope): LiveFilter {
   ];
   return {
     id: digest(meaning),
-    sources: sourcesOf(model, filter),
-    window: window && toFilterWindow(selection, window),
+    sources: sourcesOf(planned, filter),
+    window: window && toFilterWindow({ model: planned, filter }, window),
     related: related.map(
       (one) => () => subscribeInSlot({ keyspace: one.keyspace, filter: () => one }, scope),
     ),
