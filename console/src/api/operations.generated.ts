@@ -945,7 +945,7 @@ export type PushedSchemaQuery = { readonly pushedSchema: { readonly version: num
 export type WritePlansQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type WritePlansQuery = { readonly pushedSchema: { readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }> } | null };
+export type WritePlansQuery = { readonly pushedSchema: { readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly upserts: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }> } | null };
 
 export type PushSchemaMutationVariables = Exact<{
   sdl: string;
@@ -956,7 +956,7 @@ export type PushSchemaMutationVariables = Exact<{
 }>;
 
 
-export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly preparing: ReadonlyArray<string>, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly warnings: ReadonlyArray<{ readonly message: string, readonly hint: string, readonly line: number, readonly column: number }>, readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
+export type PushSchemaMutation = { readonly pushSchema: { readonly version: number, readonly preparing: ReadonlyArray<string>, readonly changes: ReadonlyArray<{ readonly description: string, readonly breaking: boolean }>, readonly warnings: ReadonlyArray<{ readonly message: string, readonly hint: string, readonly line: number, readonly column: number }>, readonly writes: ReadonlyArray<{ readonly model: string, readonly operation: AccessOperation, readonly summary: string, readonly fix: string | null }>, readonly upserts: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string | null }>, readonly cutOffLookups: ReadonlyArray<{ readonly model: string, readonly summary: string, readonly fix: string }>, readonly building: ReadonlyArray<{ readonly keyspace: string, readonly name: string }> } };
 
 export type SchemaHistoryQueryVariables = Exact<{ [key: string]: never; }>;
 
@@ -2600,6 +2600,11 @@ export const WritePlansDocument = new TypedDocumentString(`
       summary
       fix
     }
+    upserts {
+      model
+      summary
+      fix
+    }
     cutOffLookups {
       model
       summary
@@ -2631,6 +2636,11 @@ export const PushSchemaDocument = new TypedDocumentString(`
     writes {
       model
       operation
+      summary
+      fix
+    }
+    upserts {
+      model
       summary
       fix
     }

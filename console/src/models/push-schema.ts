@@ -71,10 +71,10 @@ async function sendPush(
   try {
     const variables = { sdl, expectedVersion, ...options, ...(fromVersion && { fromVersion }) };
     const response = await send(PushSchemaDocument, variables);
-    const { version, changes, warnings, building, preparing, writes, cutOffLookups } =
+    const { version, changes, warnings, building, preparing, writes, upserts, cutOffLookups } =
       response.pushSchema;
     if (options.dryRun)
-      return { kind: 'plan', changes, warnings, writes: { writes, cutOffLookups } };
+      return { kind: 'plan', changes, warnings, writes: { writes, upserts, cutOffLookups } };
     return { kind: 'pushed', schema: { version, sdl }, building, preparing };
   } catch (error) {
     // An interrupted push is resumed by the gateway, so it must not be reported as refused.

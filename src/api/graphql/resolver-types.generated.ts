@@ -993,6 +993,7 @@ export type PushedSchema = {
   readonly history: ReadonlyArray<_SchemaPushVersion>;
   readonly preparing: ReadonlyArray<Scalars['String']['output']>;
   readonly sdl: Scalars['String']['output'];
+  readonly upserts: ReadonlyArray<_UpsertPlan>;
   readonly version: Scalars['Int']['output'];
   readonly writes: ReadonlyArray<WritePlan>;
 };
@@ -1405,6 +1406,7 @@ export type SchemaPushPayload = {
   readonly changes: ReadonlyArray<SchemaPushChange>;
   readonly cutOffLookups: ReadonlyArray<CutOffLookup>;
   readonly preparing: ReadonlyArray<Scalars['String']['output']>;
+  readonly upserts: ReadonlyArray<_UpsertPlan>;
   readonly version: Scalars['Int']['output'];
   readonly warnings: ReadonlyArray<SchemaPushWarning>;
   readonly writes: ReadonlyArray<WritePlan>;
@@ -1726,6 +1728,14 @@ export type _TenantStorage = {
   readonly replicas: ReadonlyArray<Scalars['ID']['output']>;
 };
 
+export type _UpsertPlan = {
+  readonly __typename?: '_UpsertPlan';
+  readonly fix?: Maybe<Scalars['String']['output']>;
+  readonly level: WritePlanLevel;
+  readonly model: Scalars['String']['output'];
+  readonly summary: Scalars['String']['output'];
+};
+
 
 
 export type ResolverTypeWrapper<T> = Promise<T> | T;
@@ -1958,6 +1968,7 @@ export type ResolversTypes = {
   _TenantJob: ResolverTypeWrapper<_TenantJob>;
   _TenantJobKind: _TenantJobKind;
   _TenantStorage: ResolverTypeWrapper<_TenantStorage>;
+  _UpsertPlan: ResolverTypeWrapper<_UpsertPlan>;
 };
 
 /** Mapping between all available schema types and the resolvers parents */
@@ -2083,6 +2094,7 @@ export type ResolversParentTypes = {
   _SchemaPushVersion: _SchemaPushVersion;
   _TenantJob: _TenantJob;
   _TenantStorage: _TenantStorage;
+  _UpsertPlan: _UpsertPlan;
 };
 
 export type ConsistencyDirectiveArgs = {
@@ -2564,6 +2576,7 @@ export type PushedSchemaResolvers<ContextType = RequestContext, ParentType exten
   history?: Resolver<ReadonlyArray<ResolversTypes['_SchemaPushVersion']>, ParentType, ContextType, Partial<PushedSchemaHistoryArgs>>;
   preparing?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   sdl?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  upserts?: Resolver<ReadonlyArray<ResolversTypes['_UpsertPlan']>, ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   writes?: Resolver<ReadonlyArray<ResolversTypes['WritePlan']>, ParentType, ContextType>;
 };
@@ -2731,6 +2744,7 @@ export type SchemaPushPayloadResolvers<ContextType = RequestContext, ParentType 
   changes?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushChange']>, ParentType, ContextType>;
   cutOffLookups?: Resolver<ReadonlyArray<ResolversTypes['CutOffLookup']>, ParentType, ContextType>;
   preparing?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  upserts?: Resolver<ReadonlyArray<ResolversTypes['_UpsertPlan']>, ParentType, ContextType>;
   version?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
   warnings?: Resolver<ReadonlyArray<ResolversTypes['SchemaPushWarning']>, ParentType, ContextType>;
   writes?: Resolver<ReadonlyArray<ResolversTypes['WritePlan']>, ParentType, ContextType>;
@@ -2923,6 +2937,13 @@ export type _TenantStorageResolvers<ContextType = RequestContext, ParentType ext
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
 };
 
+export type _UpsertPlanResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_UpsertPlan'] = ResolversParentTypes['_UpsertPlan']> = {
+  fix?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  level?: Resolver<ResolversTypes['WritePlanLevel'], ParentType, ContextType>;
+  model?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+};
+
 export type Resolvers<ContextType = RequestContext> = {
   AccessCheck?: AccessCheckResolvers<ContextType>;
   AccessLookup?: AccessLookupResolvers<ContextType>;
@@ -3019,6 +3040,7 @@ export type Resolvers<ContextType = RequestContext> = {
   _SchemaPushVersion?: _SchemaPushVersionResolvers<ContextType>;
   _TenantJob?: _TenantJobResolvers<ContextType>;
   _TenantStorage?: _TenantStorageResolvers<ContextType>;
+  _UpsertPlan?: _UpsertPlanResolvers<ContextType>;
 };
 
 export type DirectiveResolvers<ContextType = RequestContext> = {

@@ -1,6 +1,7 @@
 /** The lines of a plan, as the API returns them. */
 export interface WriteLines {
   readonly writes: readonly (PlanLine & { readonly operation: string })[];
+  readonly upserts: readonly PlanLine[];
   readonly cutOffLookups: readonly PlanLine[];
 }
 
@@ -18,10 +19,12 @@ export interface SummaryRow extends Omit<PlanLine, 'model'> {
 /** Returns the rows of each model, for the CLI and the console. Operations with the same plan share a row. */
 export function summarizeWrites({
   writes,
+  upserts,
   cutOffLookups,
 }: WriteLines): ReadonlyMap<string, readonly SummaryRow[]> {
   const rows = new Map<string, SummaryRow[]>();
-  for (const { model, operation, summary, fix } of writes) {
+  const all = [...writes, ...upserts.map((line) => ({ ...line, operation: 'upsert' }))];
+  for (const { model, operation, summary, fix } of all) {
     const own = rows.get(model) ?? [];
     const same = own.find((row) => row.summary === summary && row.fix === fix);
     const label = `${same ? `${same.label}, ` : ''}${operation.toLowerCase()}`;

@@ -23,6 +23,7 @@ import type { Filter, Order, Query, Scalar } from './query.ts';
 import { searchTermsOf } from './search-terms.ts';
 import { sortFieldsOf, type SortKey } from './sort-order.ts';
 import { fixedFieldsOf } from '../models/protected-fields.ts';
+import { derivedId } from '../models/derived-id.ts';
 
 /** The store derives `keyPrefix` by itself if `equal` fixes the partition field. */
 type IndexRange = Conditions & { readonly keyPrefix?: string };
@@ -139,9 +140,9 @@ function toPlan({ sortFields }: Planning, scans: readonly Scan[], narrowing: num
 
 function keyPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
   const shared = { isStable: true, ...sortingOf(planning, [idColumn], []) };
-  const choice = choiceOf(idColumn, conjuncts);
-  if (choice) {
-    const keys = choice.values.filter(isKey).sort(compareKeys);
+  const ids = choiceOf(idColumn, conjuncts)?.values ?? derivedIdsOf(planning.model, conjuncts);
+  if (ids) {
+    const keys = ids.filter(isKey).sort(compareKeys);
     const source = { kind: 'keys', keys } as const;
     const scans = keys.length > 0 ? [{ ...shared, source, isExact: conjuncts.length === 1 }] : [];
     return toPlan(planning, scans, narrowings.keys);
@@ -155,6 +156,24 @@ function keyPlan(planning: Planning, conjuncts: readonly Filter[]): Plan {
     one ? [{ ...shared, source: { kind: 'range', bounds: one }, isExact }] : [],
   );
   return toPlan(planning, scans, (partitions ? 1 : 0) + (used.length > 0 ? 0.5 : 0));
+}
+
+/** Returns the IDs of all matches, if the conditions fix every field that the model's IDs are derived from. */
+export function derivedIdsOf(
+  model: Model,
+  conjuncts: readonly Filter[],
+): readonly string[] | undefined {
+  const { shape } = model;
+  if (!shape.derivedFrom) return undefined;
+  let records: readonly object[] = [{}];
+  for (const name of shape.derivedFrom) {
+    const field = fieldsByName(model).get(name);
+    const filter = field && choiceOf(field, conjuncts)?.used;
+    if (filter?.kind !== 'in' || records.length * filter.values.length > maxScans) return undefined;
+    const values = [...new Set(filter.values)];
+    records = records.flatMap((record) => values.map((value) => ({ ...record, [name]: value })));
+  }
+  return records.flatMap((record) => derivedId(shape, JSON.stringify(record)) ?? []);
 }
 
 /** Returns the ID prefixes of all matches, if the conditions fix the model's partition field. */

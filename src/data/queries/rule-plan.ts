@@ -48,7 +48,7 @@ export function planWithRules(
     return undefined;
   const wider = indexes.filter(({ fields }) => used.every((name) => fields.includes(name)));
   const useful = new Set(wider.flatMap(({ fields }) => fields));
-  if (isWholeModel) useful.add('id').add(model.shape.partitionBy ?? 'id');
+  if (isWholeModel) for (const name of idFieldsOf(model)) useful.add(name);
   for (const name of used) useful.delete(name);
   const attempt = (filter: Filter, order: PlanOptions['order']): Plan | undefined => {
     const conditions = conjunctsOf(onFields(filter, useful)).slice(0, maxConditions);
@@ -128,4 +128,9 @@ export function adviseOwnerIndex(
   const isCovered = plan.ordering === orderings.complete && isExact(plan);
   if (isCovered && conjunctsOf(byClaims).every(isUsed)) return undefined;
   return adviseIndex(model, { filter, order: query.order }, order);
+}
+
+/** Returns the fields whose conditions narrow a scan of IDs. */
+function idFieldsOf({ shape: { partitionBy = 'id', derivedFrom = [] } }: Model): readonly string[] {
+  return ['id', partitionBy, ...derivedFrom];
 }

@@ -61,7 +61,9 @@ test('the first push is refused while an older gateway is connected, and a dry r
 });
 
 test('a push prints its plan, and the other gateway serves the typed API', async () => {
-  expect((await push(sdl())).out).toMatch(/Plan:[^]*byTitle[^]*as version 1\.\nWrites:\n {2}Task/);
+  expect((await push(sdl())).out).toMatch(
+    /Plan:[^]*byTitle[^]*as version 1\.\nWrites, alone or in a batch:\n {2}Task/,
+  );
   expect((await printed()).out).toBe(sdl());
   const create = 'mutation { createTask(input: { id: "a", title: "x" }) { id } }';
   await eventually(async () => expect((await send(gateways[1], create)).errors).toBeUndefined());

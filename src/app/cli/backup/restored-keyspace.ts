@@ -15,7 +15,7 @@ interface KeyspaceHeader {
 
 /**
  * Returns the keyspace to restore into, creating it if necessary with copies that fit the cluster (`fitToCluster`).
- * An existing keyspace must have the backup's conflict policy, and no other `partitionBy`.
+ * An existing keyspace must have the backup's conflict policy, and no other `partitionBy` or derived IDs.
  *
  * A new keyspace rejects clients until it is fully restored, unless `staysOpen` is set. A keyspace that is already open
  * stays open, because clients may have written to it already.
@@ -31,21 +31,26 @@ export async function ensureKeyspace(
     throw new Error(
       `Keyspace ${tenant}/${name} already exists with conflict policy ${existing.conflicts}, but the backup has ${settings.conflicts}. Use --replace to drop it first.`,
     );
-  checkPartitionKept(existing, settings);
+  checkIdsKept(existing, settings);
   if (existing) return existing;
   const adjusted = fitToCluster({ ...settings, fixedFields: undefined }, cluster.topology);
   return directory.create(tenant, name, adjusted, { isRestored: !staysOpen });
 }
 
 /**
- * A query of one partition would miss a record whose ID lacks its prefix. Replacing the keyspace does not help, because
- * the tenant's schema may stay.
+ * Queries and rules rely on IDs that agree with their records. Replacing the keyspace does not help, because the
+ * tenant's schema may stay.
  */
-function checkPartitionKept(existing: Keyspace | undefined, { model }: KeyspaceSettings): void {
-  const field = existing?.model?.partitionBy;
-  if (!existing || field === undefined || field === model?.partitionBy) return;
+function checkIdsKept(existing: Keyspace | undefined, { model }: KeyspaceSettings): void {
+  const { partitionBy: field, derivedFrom } = existing?.model ?? {};
+  const lost =
+    (field !== undefined && field !== model?.partitionBy && `partitioned by "${field}"`) ||
+    (derivedFrom &&
+      (derivedFrom.join() !== model?.derivedFrom?.join() || field !== model.partitionBy) &&
+      `@generated(from: ${JSON.stringify(derivedFrom)})`);
+  if (!existing || !lost) return;
   throw new Error(
-    `Keyspace ${existing.tenant}/${existing.name} stores a model that is partitioned by "${field}", and the backup's is not. Push a schema without that model first, and then restore with --replace.`,
+    `Keyspace ${existing.tenant}/${existing.name} stores a model that is ${lost}, and the backup's is not. Push a schema without that model first, and then restore with --replace.`,
   );
 }
 
@@ -84,7 +89,7 @@ export async function recreateKeyspaces(
   for (const keyspace of headers) {
     const tenant = await tenants.resolveTenant(keyspace);
     if (tenant === undefined) continue;
-    checkPartitionKept(await directory.find(tenant, keyspace.name), keyspace.settings);
+    checkIdsKept(await directory.find(tenant, keyspace.name), keyspace.settings);
     selected.push({ ...keyspace, tenant });
   }
   for (const keyspace of selected) {

@@ -33,9 +33,9 @@ export function formatResult(
 }
 
 /** Models with the same plan share their lines, and each fix is printed once, so that a large schema stays readable. */
-function formatWrites({ writes = [], cutOffLookups = [] }: PushResponse): string {
+function formatWrites({ writes = [], upserts = [], cutOffLookups = [] }: PushResponse): string {
   if (writes.length === 0) return '';
-  const models = [...summarizeWrites({ writes, cutOffLookups })];
+  const models = [...summarizeWrites({ writes, upserts, cutOffLookups })];
   const fixes = [...new Set(models.flatMap(([, rows]) => rows.flatMap(({ fix }) => fix ?? [])))];
   const formatRow = ({ label, summary, fix }: SummaryRow): string =>
     `    ${label}: ${summary}${fix ? ` [${fixes.indexOf(fix) + 1}]` : ''}`;
@@ -47,7 +47,7 @@ function formatWrites({ writes = [], cutOffLookups = [] }: PushResponse): string
     ]),
     ...fixes.map((fix, index) => `  [${index + 1}] ${fix}`),
   ];
-  return `Writes:\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
+  return `Writes, alone or in a batch:\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
 }
 
 export function formatWarnings(source: SchemaSource, { warnings = [] }: PushResponse): string {

@@ -47,6 +47,7 @@ const mutation = `mutation ($sdl: String!, $dryRun: Boolean, $force: Boolean, $e
     version applied changes { description breaking } building { keyspace name }
     ${newField('warnings', 'message hint line column')}
     ${newField('writes', 'model operation level summary fix')}
+    ${newField('upserts', 'model level summary fix')}
     ${newField('cutOffLookups', 'model keyspace summary fix')}
     ${newField('preparing')}
   }

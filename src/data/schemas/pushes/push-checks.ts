@@ -11,7 +11,7 @@ import { checkLevelKept } from '../../metadata/indexes/required-level.ts';
 import { releasesFields } from '../../metadata/keyspaces/fixed-fields.ts';
 import { hasChanges, isSameJson, type KeyspaceTarget } from './model-state.ts';
 import { addsMovableReference, becomesParent } from './new-cascades.ts';
-import { findPartitionChange } from './partition-changes.ts';
+import { findDerivedIdChange, findPartitionChange } from './id-changes.ts';
 import type { PushChange, SchemaReview } from './push-api.ts';
 import { keepReplacedIndexes } from './replaced-indexes.ts';
 import {
@@ -31,7 +31,8 @@ export interface PushScope {
 
 /** Returns what the directory would refuse. */
 export function findSettingsProblems(target: KeyspaceTarget, topology: Topology): ModelProblem[] {
-  const problem = findPartitionChange(target) ?? findRegionChange(target);
+  const problem =
+    findPartitionChange(target) ?? findDerivedIdChange(target) ?? findRegionChange(target);
   if (problem) return [problem];
   const { name, existing, settings, droppedIndexes, addedIndexes } = target;
   const fixed = (['conflicts', 'replicationFactor'] as const).flatMap((setting) => {

@@ -1,6 +1,11 @@
 /** Predicts the route of a signed-in user's typed mutations. `routeOf` and `authorizeWrite` decide it for each request. */
 import type { Model } from '../../models/model.ts';
-import { fixedFieldsOf, isBounded, isProtected } from '../../models/protected-fields.ts';
+import {
+  mergesUpserts,
+  fixedFieldsOf,
+  isBounded,
+  isProtected,
+} from '../../models/protected-fields.ts';
 import { parseCondition, tiesIdToUser } from '../../rules/condition.ts';
 import {
   mayAllowVisitor,
@@ -39,6 +44,7 @@ export interface CutOffLookup {
 
 export interface WritePlans {
   readonly writes: readonly WritePlan[];
+  readonly upserts: readonly Omit<WritePlan, 'operation'>[];
   readonly cutOffLookups: readonly CutOffLookup[];
   /** The models whose stored records are being prepared. */
   readonly preparing: readonly string[];
@@ -78,6 +84,7 @@ export function planWrites(
     writes: stored.flatMap((one) =>
       operations.map((operation) => planWrite({ ...one, operation })),
     ),
+    upserts: stored.map((one) => planUpsert({ ...one, operation: 'UPDATE' })),
     cutOffLookups: stored.flatMap(({ model, settings }) =>
       findCutOffLookups(model.name, settings, keyspaces),
     ),
@@ -88,26 +95,95 @@ export function planWrites(
 }
 
 function planWrite(subject: Subject): WritePlan {
-  const { model, settings, operation } = subject;
-  const { minimumWriteLevel: minimum } = settings;
+  const { model, operation } = subject;
   const isForUsers = model.rules.some(({ allow }) => allow.includes(operation));
   const limits = [
     minimumLimit(subject),
     modelLimit(subject),
     moveLimit(subject),
     ...(isForUsers ? [ruleLimit(subject), visitorLimit(subject)] : []),
-  ].filter((limit) => limit !== undefined);
-  const plan = (
-    level: WritePlan['level'],
-    summary: string,
-    causes: readonly Limit[],
-  ): WritePlan => ({
-    model: model.name,
+  ];
+  return {
     operation,
+    ...describe(subject, limits, isForUsers ? undefined : operation.toLowerCase()),
+  };
+}
+
+/** An upsert has the limits of an update, and more. */
+function planUpsert(subject: Subject): Omit<WritePlan, 'operation'> {
+  const { model, settings } = subject;
+  const isForUsers = model.rules.some(
+    ({ allow }) => allow.includes('CREATE') || allow.includes('UPDATE'),
+  );
+  const own = policies[settings.conflicts].consensus
+    ? [
+        existenceLimit(subject),
+        moveLimit(subject),
+        isForUsers ? upsertRuleLimit(subject) : undefined,
+      ]
+    : [];
+  return describe(subject, [minimumLimit(subject), ...own], isForUsers ? undefined : 'upsert');
+}
+
+function existenceLimit({ model: { shape }, settings }: Subject): Limit | undefined {
+  if (!shape.derivedFrom) return { cause: 'the ID has no @generated(from:)' };
+  if (!policies[settings.conflicts].merges) return siblingsLimit;
+  if (mergesUpserts(shape)) return undefined;
+  return {
+    cause: shape.isParent
+      ? 'a reference with onDelete leads to the model'
+      : 'the model has a bounded counter or set',
+  };
+}
+
+/** The rules must allow both a creation and an update, with only the fields of the ID known. */
+function upsertRuleLimit({ model }: Subject): Limit | undefined {
+  const { derivedFrom = [], fields } = model.shape;
+  const rulesFor = (one: Operation) => coveringRules(model, one, derivedFrom, derivedFrom);
+  const needed = [rulesFor('CREATE'), rulesFor('UPDATE')];
+  const reading = needed
+    .map((rules) => rules.filter((rule) => rule.fields.length > 0))
+    .find(({ length }) => length > 0);
+  const limit = reading
+    ? {
+        cause: describeReads(reading),
+        fix: 'Let the rules for CREATE and UPDATE read only the fields in @generated(from:).',
+      }
+    : {
+        cause: 'the rules allow only one of CREATE and UPDATE',
+        fix: 'Allow CREATE and UPDATE under the same condition.',
+      };
+  if (!needed.every((rules) => rules.some(({ canAllow }) => canAllow))) return limit;
+  const conditions = needed.map((rules) => rules.map(({ when }) => asUpserted(model, when)).join());
+  if (reading ?? conditions[0] !== conditions[1]) return { ...limit, except: {} };
+  const isReadable = rulesFor('READ').some((rule) => rule.fields.length === 0);
+  if (isReadable || !fields.some(({ merge }) => merge)) return undefined;
+  return { cause: 'it changes a counter or a set of a record that may be hidden', except: {} };
+}
+
+/** Gives one spelling to the usual conditions that mean the same for the upsert of a signed-in user. */
+function asUpserted({ shape }: Model, when = 'true'): string {
+  const text = when.replaceAll('newValue', 'value').replaceAll(/\s/g, '');
+  const isAuthor = shape.fields.some(
+    ({ name, setTo }) =>
+      setTo === 'createdBy' &&
+      [`value.${name}==auth.sub`, `auth.sub==value.${name}`].includes(text),
+  );
+  return isAuthor || text === 'has(auth.sub)' ? 'true' : text;
+}
+
+/** `closedVerb` names the write if no rule allows it. */
+function describe(
+  { model, settings }: Subject,
+  candidates: readonly (Limit | undefined)[],
+  closedVerb: string | undefined,
+): Omit<WritePlan, 'operation'> {
+  const { minimumWriteLevel: minimum } = settings;
+  const limits = candidates.filter((limit) => limit !== undefined);
+  const plan = (level: WritePlan['level'], summary: string, causes: readonly Limit[]) => ({
+    model: model.name,
     level,
-    summary: isForUsers
-      ? summary
-      : `${summary} (for API keys; no rule lets users ${operation.toLowerCase()})`,
+    summary: closedVerb ? `${summary} (for API keys; no rule lets users ${closedVerb})` : summary,
     fix:
       [...new Set(causes.flatMap(({ fix }) => (canApply(model, fix) ? fix : [])))].join(' ') ||
       null,
@@ -150,6 +226,8 @@ function canApply({ rules }: Model, fix: string | undefined): fix is string {
 
 function modelLimit({ model: { shape }, settings, operation }: Subject): Limit | undefined {
   const { consensus, merges } = policies[settings.conflicts];
+  if (operation === 'CREATE' && shape.derivedFrom)
+    return { cause: 'it must check that the derived ID is free', fix: 'Use the upsert mutation.' };
   if (operation === 'CREATE' && !shape.isGenerated) {
     if (consensus && fixedFieldsOf(shape).length > 0)
       return {
@@ -160,7 +238,10 @@ function modelLimit({ model: { shape }, settings, operation }: Subject): Limit |
     return { cause: 'the client chooses the ID', fix, except: {} };
   }
   if (operation !== 'UPDATE' || !consensus) return undefined;
-  if (!merges) return siblingsLimit;
+  return merges ? boundLimit(shape) : siblingsLimit;
+}
+
+function boundLimit(shape: Model['shape']): Limit | undefined {
   const kinds = (['counter', 'set'] as const).flatMap((kind) => {
     const bounded = shape.fields.filter((field) => field.merge === kind && isBounded(field));
     const names = bounded.map(({ name }) => name);
@@ -259,6 +340,7 @@ function fixFor({ shape }: Model, names: readonly string[]): string {
   const candidates = shape.fields.flatMap(({ name, setTo, merge }) =>
     names.includes(name) && !setTo && !merge ? name : [],
   );
+  if (shape.derivedFrom) return 'Let the rule read only the fields in @generated(from:).';
   if (candidates.length === 0)
     return 'Let the rule read only @immutable and @createdBy fields. Times that the gateway sets do not count.';
   return `Make ${nameFields(candidates)} @immutable if ${candidates.length > 1 ? 'they never change' : 'it never changes'}.`;

@@ -53,7 +53,7 @@ const cutOffAdvice = {
   chosenId:
     'Creating a record with a chosen ID needs a majority across all regions at every level. Omit the ID to create it in this region, or use an upsert if the ID is derived.',
   upsert:
-    'This upsert must know whether its record exists, which needs a majority across all regions at every level. The plan of "quorate schema push" says how to avoid that.',
+    'This upsert must know whether its record exists, which needs a majority across all regions at every level. The plan of "quorate push --dry-run" says why.',
   rules:
     'The access rules check this write against the stored value, which needs a majority across all regions at every level. Writes that the rules allow whatever the key holds work in this region.',
   creation:

@@ -201,6 +201,45 @@ describe('the plan agrees with the receipts', () => {
   );
 });
 
+const like = (rules, options) =>
+  task(rules, { id: '@generated(from: "owner")', fixed: '! @immutable', ...options });
+const creates = allow('CREATE', 'newValue.owner == auth.sub');
+const parent = 'nextId: ID next: Task @belongsTo(field: "nextId", onDelete: SET_NULL)';
+
+test.each([
+  ['a chosen ID', task(everything, plain), 'M'],
+  ['LAST_WRITE_WINS', task(everything, { ...plain, model: '(conflicts: LAST_WRITE_WINS)' }), 'A'],
+  ['a derived ID', like(everything), 'A'],
+  ['an owner rule', like(creates + allow('READ, UPDATE', isOwner)), 'A'],
+  ['no rule for READ', like(creates + change(isOwner)), 'A'],
+  ['no rule for UPDATE', like(open), 'M'],
+  ['a wider rule for CREATE', like(open + change(isOwner)), 'X'],
+  ['an author', like(open + change(isOwner), { fixed: '! @createdBy' }), 'A'],
+  ['a mutable field', like(open + change(isOpen)), 'M'],
+  ['SIBLINGS', like(everything, { model: '(conflicts: SIBLINGS)' }), 'M'],
+  ['a bound', like(everything, { more: 'seats: Int! @counter(max: 9)' }), 'M'],
+  [
+    'a parent',
+    like(`${everything} @index(name: "byNext", fields: ["nextId"])`, { more: parent }),
+    'M',
+  ],
+])("an upsert's plan agrees with its receipts for %s", (_, sdl, expected) =>
+  withModels(sdl, async ({ run }) => {
+    const id = sdl.includes('from:') ? '' : 'id: "a",';
+    const owner = sdl.includes('@createdBy') ? '' : 'owner: "ada",';
+    const seen = new Set();
+    for (const name of ['bob', 'ada', 'ada', 'bob']) {
+      const { data } = await run(
+        `mutation { upsertTask(${id} input: { ${owner} status: "open" }, consistency: ONE) { receipt { required } } }`,
+        { as: user(name) },
+      );
+      if (data) seen.add(data.upsertTask.receipt.required > 1 ? 'M' : 'A');
+    }
+    const observed = seen.size > 1 ? 'X' : [...seen][0];
+    expect([letters[planOf(sdl).upserts[0].level], observed]).toEqual([expected, expected]);
+  }),
+);
+
 test('a lookup works in a cut-off region only if it reads local copies', () => {
   const regions = ['eu', 'us'].map((region) => ({ region, copies: 3 }));
   const sdl = `${task(allow('READ', "exists('Board', value.owner)"))} type Board @model { id: ID! name: String }`;
@@ -226,12 +265,14 @@ test('the text groups models with the same plan, and gives each fix once', () =>
     { isDryRun: true },
   );
   expect(text.replace(/T0, .*, T27/, 'T0 to T27').split('\n')).toEqual([
-    'Writes:',
+    'Writes, alone or in a batch:',
     '  T0 to T27',
     '    create, update, delete: any level',
+    '    upsert: needs a majority, because the ID has no @generated(from:)',
     '  T28, T29',
     '    create: any level',
     '    update, delete: needs a majority, because rule 2 reads `status` [1]',
+    '    upsert: needs a majority, because the ID has no @generated(from:)',
     '  [1] Make `status` @immutable if it never changes.',
     'The schema is up to date (version 1).',
     '',

@@ -8,6 +8,7 @@ import { maxListedKeys } from '../../../../data/feed/selector.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import { conjunctsOf } from '../../../../data/queries/conditions.ts';
 import {
+  derivedIdsOf,
   indexConditionsOf,
   orderings,
   partitionsOf,
@@ -38,10 +39,12 @@ export function sourcesOf(model: Model, filter: Filter): readonly FilterSource[]
   return [...sources, { part: {}, isExact: conjuncts.length === 0 }];
 }
 
-/** Prefers the ranges that a count would read, if they are in one index. */
+/** Prefers the ranges that a count would read, if they are in one index, or its derived IDs. */
 function indexSources(model: Model, filter: Filter, keyPrefix: string | undefined): FilterSource[] {
   const { scans } = planQuery(model, { filter, order: [] }, { order: 'ignored', maxRanges });
   const first = scans[0]?.source;
+  const keys = first?.kind === 'keys' ? derivedIdsOf(model, conjunctsOf(filter)) : undefined;
+  if (keys && keys.length <= maxListedKeys) return [{ part: { keys } }];
   const index = first?.kind === 'index' ? first.index : '';
   const ranges = scans.flatMap(({ source }) =>
     source.kind === 'index' && source.index === index ? source.conditions : [],

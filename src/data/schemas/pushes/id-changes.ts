@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { apiShapeOf, memberName } from '../../models/aliases.ts';
 import type { ModelProblem } from '../../service/records/stored-data.ts';
 import type { KeyspaceTarget } from './model-state.ts';
@@ -33,5 +34,25 @@ export function findPartitionChange(target: KeyspaceTarget): ModelProblem | unde
     model: name,
     message: `Model "${name}" is partitioned by "${current ?? before}", and a push cannot change or remove that. Its IDs depend on that field.`,
     hint: `${keep} ${otherWay}`,
+  };
+}
+
+/** Rules rely on the ID of every stored record being derived from the same fields. */
+export function findDerivedIdChange({
+  name,
+  model,
+  existing,
+}: KeyspaceTarget): ModelProblem | undefined {
+  const before = existing?.model?.derivedFrom;
+  if (!model || !existing || isDeepStrictEqual(before, model.shape.derivedFrom)) return undefined;
+  const { fields } = apiShapeOf(model);
+  const current = before?.map(
+    (member) => fields.find((field) => memberName(field) === member)?.name ?? member,
+  );
+  const keep = current ? `Keep @generated(from: ${JSON.stringify(current)})` : 'Remove "from"';
+  return {
+    model: name,
+    message: `Keyspace "${name}" already exists, and a push cannot add, change or remove its @generated(from:). Its records would need new IDs.`,
+    hint: `${keep}, or add a model with another name, and copy the records to it with "quorate export --columns" and "quorate import --ignore id".`,
   };
 }
