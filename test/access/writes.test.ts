@@ -222,7 +222,9 @@ describe('partial updates', () => {
           return (await here.call('putMany')(caller, { items })).results[0].error.message;
         };
         expect(await messageFor(admin)).toMatch(/\d+ bytes/);
-        expect(await messageFor(bob)).toBe('The value would be too large.');
+        expect(await messageFor(bob)).toMatch(
+          /^The value would be too large \(limit \d+ bytes\)\.$/,
+        );
       },
       { conflicts: 'MERGE', maxValueBytes: 100 },
     ));

@@ -198,10 +198,8 @@ export type BatchItemResult =
       readonly error: ItemError;
       /** The ID to pass to `resolveWrite`. Set if the outcome is UNKNOWN. */
       readonly writeId?: string;
-      /** Set if the message has the size of a merged document, which only a reader of the key may learn. */
-      readonly givesDocumentSize?: true;
-      /** The end of the message, which a USER may see even if the rest is hidden. */
-      readonly advice?: string;
+      /** The error that a single write would throw, without its write ID. */
+      readonly cause: StoreError;
     };
 export interface PutManyResult {
   readonly results: readonly BatchItemResult[];
@@ -285,6 +283,8 @@ export interface WriteOptions {
   readonly maxDocumentBytes?: number | undefined;
   readonly guard?: WriteGuard | undefined;
   readonly record?: RecordWrite | undefined;
+  /** Returns the error that refuses the write, given the existing record that it builds on. A repeat is not checked. */
+  readonly checkStored?: ((before: Entry) => StoreError | undefined) | undefined;
 }
 /** `value` is the exact JSON text. */
 export interface PutArguments extends KeyRef, WriteOptions {
@@ -299,8 +299,11 @@ export interface PutManyArguments {
   readonly keyspace: string;
   readonly items: readonly {
     key: string;
-    /** Null deletes the versions that the context has seen. */
-    value: string | null;
+    /** Null deletes the versions that the context has seen. Undefined if the item has `changes`. */
+    value: string | null | undefined;
+    changes?: readonly Edit[];
+    record?: RecordWrite | undefined;
+    checkStored?: WriteOptions['checkStored'];
     context?: string | undefined;
     overwrite?: boolean | undefined;
     ttlSeconds?: number | undefined;

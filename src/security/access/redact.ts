@@ -87,7 +87,7 @@ const publicMessages: Readonly<Record<string, string>> = {
 };
 
 /** Returns undefined if a user may see the error's own message. */
-export function publicMessage(code: string, advice: unknown): string | undefined {
+function publicMessage(code: string, advice: unknown): string | undefined {
   const replacement = publicMessages[code];
   return replacement && typeof advice === 'string' ? `${replacement} ${advice}` : replacement;
 }

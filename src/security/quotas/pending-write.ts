@@ -1,11 +1,12 @@
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import type { KeyRef, TransactionWrite, WriteRequest } from '../../data/service/store.ts';
 import { transactionLimits } from '../../data/service/transactions/transaction-api.ts';
+import { writeOfItem } from '../../data/service/write/key-writes.ts';
 import { indexBytesOfValue } from './index-size.ts';
 import type { StorageSize } from './storage-usage.ts';
 
 /** A write that has yet to pass the storage quotas. */
-export interface PendingWrite extends KeyRef {
+export interface PendingWrite extends KeyRef, Pick<TransactionWrite, 'record'> {
   readonly value: string;
   /** True if `value` holds the values of edits instead of a document. */
   readonly isEdit?: boolean;
@@ -28,9 +29,7 @@ export function pendingWritesOf(request: WriteRequest): readonly PendingWrite[] 
     case 'compareAndSet':
       return request.value === undefined ? undefined : [{ ...request, value: request.value }];
     case 'putMany':
-      return request.items.flatMap(({ key, value }) =>
-        value === null ? [] : { keyspace: request.keyspace, key, value },
-      );
+      return request.items.flatMap((item) => storedBy(writeOfItem(request.keyspace, item)));
     case 'transact': {
       // The store refuses this many writes. Checking them here would cost reads and hide its error.
       if (request.writes.length > transactionLimits.keys) return undefined;
@@ -47,8 +46,10 @@ export function pendingWritesOf(request: WriteRequest): readonly PendingWrite[] 
 /** The values of edits are an upper bound on how much the document grows. */
 function storedBy(write: TransactionWrite): PendingWrite[] {
   if (write.kind !== 'update') return write.kind === 'put' ? [write] : [];
-  const { keyspace, key, changes } = write;
-  return [{ keyspace, key, value: changes.map((change) => change.value).join(''), isEdit: true }];
+  const { keyspace, key, changes, record } = write;
+  return [
+    { keyspace, key, record, value: changes.map((change) => change.value).join(''), isEdit: true },
+  ];
 }
 
 /** Passes the quota on value size on to the store, because a merged document can be larger than the write. */
@@ -74,7 +75,9 @@ export function growthOf(writes: readonly SizedWrite[]): StorageSize {
   let bytes = 0;
   for (const { key, value, indexBytes } of writes)
     bytes += Buffer.byteLength(key) + Buffer.byteLength(value) + versionOverheadBytes + indexBytes;
-  return { keys: new Set(writes.map(addressOf)).size, bytes };
+  // A typed update never creates its record.
+  const creating = writes.filter(({ record }) => record?.action !== 'update');
+  return { keys: new Set(creating.map(addressOf)).size, bytes };
 }
 
 /** A keyspace name cannot contain a slash. */

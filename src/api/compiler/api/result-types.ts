@@ -4,7 +4,7 @@ import { generated, member, printDefinition, printType, type Member } from './sd
 
 const id = member('id', 'ID!', 'The ID of the record.');
 const receipt = member('receipt', generated('Receipt!'), 'How the replicas responded.');
-const session = member(
+export const session = member(
   'session',
   generated('SessionToken!'),
   'The session token to pass to later requests.',
@@ -92,7 +92,11 @@ export function printResultTypes(model: Model): readonly string[] {
   ];
 }
 
-function aroundRecord(model: Model, record: Member, fields: readonly Member[]): readonly Member[] {
+export function aroundRecord(
+  model: Model,
+  record: Member,
+  fields: readonly Member[],
+): readonly Member[] {
   return fields.map((field) =>
     field === record ? field : { ...field, name: besideRecord(model, field.name) },
   );

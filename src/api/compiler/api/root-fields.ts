@@ -13,10 +13,14 @@ import { isChangeable } from './record-types.ts';
 import { generated, member, type Member } from './sdl.ts';
 import { aliasDeprecation, indexApiName } from '../../../data/models/aliases.ts';
 
-const id = member('id', 'ID!', 'The ID of the record.');
+export const id = member('id', 'ID!', 'The ID of the record.');
 const prefix = member('prefix', 'String', 'Includes only records whose ID has this prefix.');
-const ttl = member('ttlSeconds', 'Int', "The time to live, in seconds. Default: the model's.");
-const expectedId = member(
+export const ttl = member(
+  'ttlSeconds',
+  'Int',
+  "The time to live, in seconds. Default: the model's.",
+);
+export const expectedId = member(
   'expectedId',
   'ID',
   'The ID that the client computed. The gateway only verifies it.',

@@ -1,11 +1,23 @@
 /** The member `writes` makes a mutation safe to queue and repeat. It only fills in what the document leaves out. */
 import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { isMembers, type Members } from '../../../data/models/validation/misfit.ts';
 import { invalidMember } from './invalid-member.ts';
 
 const names = ['idempotencyKey', 'expectedId', 'id', 'idSeed'] as const;
 
-type Additions = Readonly<Partial<Record<(typeof names)[number], string>>>;
+type Name = (typeof names)[number];
+
+/** The lists of a batch, with a test of their items. */
+const lists = new Map([
+  ['expectedIds', (item: unknown) => item === null || typeof item === 'string'],
+  ['only', (item: unknown) => Number.isInteger(item) && Number(item) >= 0],
+]);
+
+interface Additions extends Readonly<Partial<Record<Name, string>>> {
+  readonly expectedIds?: readonly (string | null)[];
+  readonly only?: readonly number[];
+}
 
 /** By the response key of a root field, or `@transaction`. */
 export type Writes = ReadonlyMap<string, Additions>;
@@ -13,13 +25,15 @@ export type Writes = ReadonlyMap<string, Additions>;
 export function parseWrites(value: unknown): Writes {
   const isValid = (one: unknown): one is Additions =>
     isMembers(one) &&
-    Object.entries(one).every(
-      ([name, text]) => names.includes(name as never) && typeof text === 'string',
-    );
+    Object.entries(one).every(([name, member]) => {
+      const isItem = lists.get(name);
+      if (isItem) return Array.isArray(member) && member.every(isItem);
+      return names.includes(name as never) && typeof member === 'string';
+    });
   if (!isMembers(value) || !Object.values(value).every(isValid))
     throw invalidMember(
       'writes',
-      `an object with some of the strings ${names.join(', ')} for each field`,
+      `an object with some of the strings ${names.join(', ')} and the lists expectedIds and only for each field`,
     );
   const writes = new Map(Object.entries(value as Record<string, Additions>));
   for (const [key, { id, idSeed = '' }] of writes)
@@ -47,6 +61,7 @@ function isSeeded(id: string, seed: string): boolean {
 
 interface Fillable {
   readonly input?: Members;
+  readonly expectedIds?: Additions['expectedIds'] | undefined;
   readonly expectedId?: string | null;
   readonly idempotencyKey?: string | null;
 }
@@ -59,9 +74,9 @@ export function withAdditions<Arguments extends Fillable>(
 ): Arguments {
   const added = writes?.get(key);
   if (!added) return args;
-  const fill = (name: keyof Additions, given: unknown): string | null => {
-    const value = (given as string | null | undefined) ?? added[name] ?? null;
-    if (value === (added[name] ?? value)) return value;
+  const fill = (name: keyof Additions, given: unknown): unknown => {
+    const value = given ?? added[name] ?? null;
+    if (isDeepStrictEqual(value, added[name] ?? value)) return value;
     throw invalidMember(
       `writes.${key}.${name}`,
       'left out, because the document gives another value',
@@ -70,6 +85,8 @@ export function withAdditions<Arguments extends Fillable>(
   const id = fill('id', args.input?.['id']);
   return {
     ...args,
+    expectedIds: fill('expectedIds', args.expectedIds),
+    only: added.only,
     idempotencyKey: fill('idempotencyKey', args.idempotencyKey),
     expectedId: fill('expectedId', args.expectedId),
     // A document can share the variable of a `@generated` ID with the fields that refer to the record.

@@ -16,6 +16,7 @@ import {
 } from '../models/queries/filter-size.ts';
 import { isToMany, pageFields, summaryFields } from '../models/queries/fields.ts';
 import { filteredFields, type Filtered } from '../models/typed-api.ts';
+import { batchFieldsOf } from '../models/writes/write-names.ts';
 
 export interface FieldSize {
   /** The maximum number of items that the field's selection applies to. */
@@ -85,7 +86,9 @@ export function typedSizing(
   const connections = new Set<string>(compiled.models.map((model) => typesOf(model).connection));
   const [someConnection] = connections;
   const pageInfo = getNamedType(fieldOf(schema, someConnection, 'pageInfo')?.type)?.name ?? '';
-  const filtered = filteredFields(compiled.models);
+  const filtered = new Map(filteredFields(compiled.models));
+  for (const [name, model] of batchFieldsOf(compiled, base))
+    filtered.set(`Mutation.${name}`, { model, indexed: [] });
   const relationsIn = (field: FieldNode, list: Filtered, valueOf: ValueOf): RelationCount => {
     const argument = nameBeside(list.indexed, 'where');
     const node = field.arguments?.find(({ name }) => name.value === argument);
@@ -97,6 +100,8 @@ export function typedSizing(
     if (pages.has(path)) return assumedPageLength;
     if (lists.has(path)) return argumentLength(field, ['first'], valueOf) ?? assumedListLength;
     if (isPaged) return argumentLength(field, ['first', 'last'], valueOf) ?? defaultPageSize;
+    // The matches of a batch's `where` are charged once they are known.
+    if (path.startsWith('Mutation.')) return argumentLength(field, ['inputs', 'ids'], valueOf) ?? 1;
     if (field.name.value !== '_entities') return 1;
     return argumentLength(field, ['representations'], valueOf) ?? 1;
   };
@@ -170,7 +175,7 @@ function argumentLength(
   const lengths = (field.arguments ?? []).flatMap(({ name, value }) => {
     if (!names.includes(name.value)) return [];
     const given = valueOf(value);
-    return asCount(given) ?? asLength(given) ?? [];
+    return (name.value === 'ids' ? undefined : asCount(given)) ?? asLength(given) ?? [];
   });
   return lengths.length > 0 ? Math.max(...lengths) : undefined;
 }

@@ -42,7 +42,8 @@ import {
 import type { RootField } from './root-field.ts';
 import { typedApi } from './typed-api.ts';
 import { mutationResolvers } from './writes/mutation-resolvers.ts';
-import { payloadResolvers } from './writes/payload.ts';
+import { batchResolvers, payloadResolvers, resultFields } from './writes/payload.ts';
+import type { WriteNames } from './writes/write-names.ts';
 import { finish, type Steps } from '../../../base/runtime/time-slices.ts';
 import { withAliases } from '../../../data/models/aliases.ts';
 
@@ -62,7 +63,7 @@ export function* buildModelSchema(
 ): Steps<GraphQLSchema> {
   const compiled = withAliases(stored);
   if (compiled.models.length === 0) return base;
-  const { document, common, lookups } = typedApi(compiled, base);
+  const { document, common, lookups, writes } = typedApi(compiled, base);
   checkNames(base, document);
   yield;
   const schema = yield* extendSharing(base, document, common);
@@ -70,7 +71,7 @@ export function* buildModelSchema(
   const models = new Map(compiled.models.map((model) => [model.name, model]));
   for (const name of exactScalarsIn(compiled.models.map(({ shape }) => shape)))
     attachExactScalar(assertScalarType(schema.getType(name)), name);
-  for (const model of compiled.models) attachTypes(schema, model, models);
+  for (const [model, names] of writes) attachTypes(schema, model, models, names);
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && !base.getType(type.name)) prepareOwnType(type);
   assertUnionType(schema.getType('_Entity')).resolveType = (record: ModelRecord) =>
@@ -83,7 +84,7 @@ export function* buildModelSchema(
   attachRoot(schema.getQueryType(), [...queries, ...federation]);
   // A model with no field that can change has no update mutation.
   const declared = schema.getMutationType()?.getFields() ?? {};
-  const mutations = mutationResolvers(compiled).filter(({ name }) => name in declared);
+  const mutations = mutationResolvers(writes, models).filter(({ name }) => name in declared);
   attachRoot(schema.getMutationType(), mutations);
   attachRoot(schema.getSubscriptionType(), compiled.models.flatMap(subscriptionFields));
   return schema;
@@ -110,6 +111,7 @@ function attachTypes(
   schema: GraphQLSchema,
   model: Model,
   models: ReadonlyMap<string, Model>,
+  writeNames: WriteNames,
 ): void {
   const attach = (type: string, resolvers: FieldResolvers): void => {
     const object = assertObjectType(schema.getType(type));
@@ -138,6 +140,8 @@ function attachTypes(
   attach(names.changed, changedResolvers(model));
   attach(names.left, leftResolvers);
   attach(names.payload, payloadResolvers(model));
+  attach(writeNames.batchPayload, batchResolvers(model));
+  attach(writeNames.result, payloadResolvers(model, resultFields));
   assertUnionType(schema.getType(names.event)).resolveType = eventTypeResolver(model);
 }
 

@@ -3,6 +3,13 @@ import type { Call } from '../../../data/service/store.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { Arguments } from './reads/index-conditions.ts';
 
+/** One execution of a root field. */
+export interface FieldRequest {
+  readonly call: Call;
+  readonly context: RequestContext;
+  readonly info: GraphQLResolveInfo;
+}
+
 /** A root field of a tenant's schema, before it is guarded. */
 export interface RootField {
   readonly name: string;

@@ -1,4 +1,6 @@
 import {
+  getDirectiveValues,
+  GraphQLDeprecatedDirective,
   isTypeDefinitionNode,
   Kind,
   parse,
@@ -10,9 +12,9 @@ import {
 import { hasStalenessField, indexArguments } from '../../../data/models/index-arguments.ts';
 import type { CompiledSchema, Model, ModelIndex } from '../../../data/models/model.ts';
 import { freeName, indexFields, lookupName, nameBeside } from '../../../data/models/names.ts';
-import { generatedName, rootFields, typeNameOf, typesOf } from '../../../data/models/names.ts';
+import { rootFields, typeNameOf, typesOf } from '../../../data/models/names.ts';
 import { maxStaleness, readArguments } from '../../compiler/api/arguments.ts';
-import { andAliases, member, resolveNames, type Member } from '../../compiler/api/sdl.ts';
+import { andAliases, member, type Member } from '../../compiler/api/sdl.ts';
 import { QueryTypes } from './queries/query-types.ts';
 import { fieldNode, inputValueNode } from './queries/syntax-nodes.ts';
 import {
@@ -21,6 +23,14 @@ import {
   indexApiName,
   withAliases,
 } from '../../../data/models/aliases.ts';
+import { writeNamesOf, type WriteNames } from './writes/write-names.ts';
+import {
+  batchTypes,
+  errorTypes,
+  upsertInput,
+  withTypeName,
+  writeFields,
+} from './writes/write-types.ts';
 
 /** The query that reads one record by a unique index. */
 export interface Lookup {
@@ -42,25 +52,30 @@ export interface TypedApi {
   /** The names of the types that are the same for every tenant. */
   readonly common: ReadonlySet<string>;
   readonly lookups: readonly Lookup[];
+  readonly writes: ReadonlyMap<Model, WriteNames>;
 }
 
 /**
- * Returns a tenant's whole API: the stored `typeDefs`, with filters, orders, summaries and lookups. These are derived
- * here and never stored. So a schema that was pushed before they existed has them, and a gateway that cannot resolve
- * them does not offer them. Without `base`, the result may use a name that the operator has taken.
+ * Returns a tenant's whole API: the stored `typeDefs`, with filters, orders, summaries, lookups, upserts and batches.
+ * These are derived here and never stored. So a schema that was pushed before they existed has them, and a gateway that
+ * cannot resolve them does not offer them. Without `base`, the result may use a name that the operator has taken.
  */
 export function typedApi(compiled: CompiledSchema, base?: GraphQLSchema): TypedApi {
   const { models, typeDefs } = withAliases(compiled);
   const stored = parse(typeDefs, { noLocation: true });
-  const declared = new Set(
-    stored.definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value),
+  const declared = new Map(
+    stored.definitions.filter(isTypeDefinitionNode).map((node) => [node.name.value, node]),
   );
+  const isTaken = (name: string) => declared.has(name) || base?.getType(name) !== undefined;
   const types = new QueryTypes(
     new Map(models.map((model) => [model.name, asType(model)])),
-    (name) => declared.has(name) || base?.getType(name) !== undefined,
+    isTaken,
   );
   const filtered = filteredFields(models);
   const lookups = lookupsOf(models, base);
+  const writes = writeNamesOf({ models }, base);
+  const mutations = () =>
+    [...writes].flatMap(([model, names]) => writeFields(model, names, types.filter(asType(model))));
   const added = new Map([
     ['Query', lookups.map(lookupField)],
     ...models.map((one) => [typesOf(one).connection, types.summaryFields(asType(one))] as const),
@@ -75,10 +90,40 @@ export function typedApi(compiled: CompiledSchema, base?: GraphQLSchema): TypedA
       const args = queryArguments(list, types, type === 'Subscription').map(inputValueNode);
       return { ...field, arguments: [...(field.arguments ?? []), ...args] };
     });
-    return { ...node, fields: [...own, ...(added.get(type) ?? []).map(fieldNode)] };
+    // The order in which filters are first used decides some names, so the queries must come first.
+    const more = type === 'Mutation' ? mutations() : (added.get(type) ?? []);
+    return { ...node, fields: [...own, ...more.map(fieldNode)] };
   };
-  const definitions = stored.definitions.map(extend).concat(types.definitions);
-  return { document: { ...stored, definitions }, common: types.common, lookups };
+  const error = freeName('_RecordError', isTaken);
+  const writeTypes = [...writes].flatMap(([model, names]) => {
+    const creation = declared.get(typesOf(model).createInput);
+    if (creation?.kind !== Kind.INPUT_OBJECT_TYPE_DEFINITION)
+      throw new Error(`the model ${model.name} has no create input`);
+    return [upsertInput(model, names, creation), ...batchTypes(model, names, error)];
+  });
+  if (models.length > 0)
+    writeTypes.push(...errorTypes(error, freeName('_RecordErrorField', isTaken)));
+  const definitions = stored.definitions
+    .map(extend)
+    .concat(types.definitions, writeTypes)
+    .map(withVisibleField);
+  return { document: { ...stored, definitions }, common: types.common, lookups, writes };
+}
+
+/**
+ * The usual introspection query omits deprecated input fields, and tools reject a schema with an empty input. If all
+ * fields of an input are deprecated, their descriptions therefore say so instead.
+ */
+function withVisibleField(node: DefinitionNode): DefinitionNode {
+  if (node.kind !== Kind.INPUT_OBJECT_TYPE_DEFINITION) return node;
+  const fields = [];
+  for (const field of node.fields ?? []) {
+    const deprecation = getDirectiveValues(GraphQLDeprecatedDirective, field);
+    if (!deprecation) return node;
+    const value = `${field.description?.value} Deprecated: ${String(deprecation['reason'])}`;
+    fields.push({ ...field, directives: [], description: { kind: Kind.STRING, value } as const });
+  }
+  return { ...node, fields };
 }
 
 /** The query API's types deal in no keyspaces, so they know a model by the name of its type. */
@@ -161,10 +206,7 @@ function lookupField({ name, model, index }: Lookup): Member {
       aliases,
     ),
   );
-  const options = readArguments.map((argument) => ({
-    ...argument,
-    type: resolveNames(argument.type ?? '', (type) => generatedName(model, type)),
-  }));
+  const options = readArguments.map((argument) => withTypeName(model, argument));
   return {
     name,
     type: typeNameOf(model),

@@ -17,18 +17,18 @@ import {
 } from '../documents/field-sizes.ts';
 import { batched, batchResolverOf, type BatchResolver } from '../execution/resolver-inputs.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
+import type { ServedApi } from '../models/endpoints/served-api.ts';
+import { batchFieldsOf } from '../models/writes/write-names.ts';
 import type { Connection } from '../models/reads/connection.ts';
 import type { RequestContext } from '../request-context.ts';
-import { RunningCost, type CostOptions } from './running-cost.ts';
+import { RunningCost, runningCosts, type CostOptions } from './running-cost.ts';
 
 type Resolver = BatchResolver<unknown, RequestContext>;
 
-/** By `variableValues`: a new object for each operation and each event. */
-const costs = new WeakMap<object, RunningCost>();
-
 function costOf(host: RequestContext, info: GraphQLResolveInfo, options: CostOptions): RunningCost {
-  const cost = costs.get(info.variableValues) ?? new RunningCost(requestContextOf(host), options);
-  costs.set(info.variableValues, cost);
+  const cost =
+    runningCosts.get(info.variableValues) ?? new RunningCost(requestContextOf(host), options);
+  runningCosts.set(info.variableValues, cost);
   return cost;
 }
 
@@ -50,6 +50,23 @@ export function meterListRelations(
   for (const list of unpagedListsOf(compiled)) wrap(list, meteredList);
   for (const list of nestedPagesOf(compiled))
     wrap(list, (resolveAll) => refusingBadSizes(meteredPages(resolveAll, options)));
+}
+
+/** Opens the running cost for each batch with a `where`, which charges its matches before it writes them. */
+export function meterBatches(
+  schema: GraphQLSchema,
+  { compiled, base }: ServedApi,
+  options: CostOptions,
+): void {
+  for (const [name] of batchFieldsOf(compiled, base)) {
+    const field = schema.getMutationType()?.getFields()[name];
+    const resolve = field?.resolve;
+    if (!resolve) continue;
+    field.resolve = (source, args, host: RequestContext, info) => {
+      costOf(host, info, options);
+      return resolve(source, args, host, info);
+    };
+  }
 }
 
 function meteredList(resolveAll: Resolver, options: CostOptions): Resolver {

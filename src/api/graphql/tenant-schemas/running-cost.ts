@@ -23,6 +23,9 @@ export interface PagedField {
 /** What the events of one subscription share: the most that one was charged, and whether one has left a debt. */
 const eventsOf = memoize((_: RequestContext['progress']) => ({ paid: 0, mayOwe: false }));
 
+/** By `variableValues`: a new object for each operation and each event. */
+export const runningCosts = new WeakMap<object, RunningCost>();
+
 /** The cost that stored data adds to one operation, or to one event of a subscription, beyond that of its document. */
 export class RunningCost {
   readonly #context: RequestContext;
@@ -58,6 +61,26 @@ export class RunningCost {
     this.#context.admission.chargeCall(this.#context.principal, cost);
   }
 
+  /** Charges the records that a batch's `where` selects, like those in `ids`. Throws if the operation cannot afford them. */
+  chargeMatches(info: GraphQLResolveInfo, count: number): void {
+    const { admission, principal } = this.#context;
+    const cost = Math.max(0, count - 1) * measureItem(info, this.#options.sizing);
+    if (cost === 0) return;
+    this.#ofPages += cost;
+    const refusal = this.#checkLimits(
+      `Field "${nameOf(info)}" matches too many records, and wrote nothing. Narrow its filter, or select less.`,
+    );
+    if (refusal) throw refusal;
+    admission.chargeCall(principal, cost);
+    this.#countCost(cost);
+  }
+
+  #countCost(cost: number): void {
+    const { metrics, principal } = this.#context;
+    const tenant = metrics.tenantLabels.labelFor(tenantNameOf(principal.tenant));
+    metrics.tenantCost.inc({ tenant }, cost);
+  }
+
   addParents(info: GraphQLResolveInfo, count: number): PagedField {
     let field = this.#fields.get(info.fieldNodes);
     field ??= { info, itemCost: measureItem(info, this.#options.sizing), parents: 0, charged: 0 };
@@ -88,7 +111,7 @@ export class RunningCost {
 
   /** Charges records of a `@hasMany`. Throws if the operation then costs more than a document may. */
   chargePages(field: PagedField, count: number): void {
-    const { admission, principal, metrics, progress } = this.#context;
+    const { admission, principal, progress } = this.#context;
     const { operation } = field.info.operation;
     const cost = count * field.itemCost;
     field.charged += cost;
@@ -97,8 +120,7 @@ export class RunningCost {
     const due = operation === OperationTypeNode.SUBSCRIPTION ? this.#dueForEvent() : cost;
     if (due > 0) {
       admission.chargeScan(principal, due);
-      const tenant = metrics.tenantLabels.labelFor(tenantNameOf(principal.tenant));
-      metrics.tenantCost.inc({ tenant }, due);
+      this.#countCost(due);
     }
     if (!this.#refusal) return;
     if (operation === OperationTypeNode.QUERY) progress.refusal = this.#refusal;
@@ -127,7 +149,7 @@ export class RunningCost {
     return this.#recordsInFlight === 0 || this.#recordsInFlight + records <= this.#options.maxCost;
   }
 
-  #checkLimits(): StoreError | undefined {
+  #checkLimits(ownAdvice?: string): StoreError | undefined {
     const { admission, principal, progress } = this.#context;
     const { maxCost } = this.#options;
     // Pages below the further items of a list may use what the lists have left.
@@ -144,7 +166,7 @@ export class RunningCost {
         : admission.checkOperationCost(principal, cost);
     if (!error) return undefined;
     const { limit = maxCost } = error.details;
-    const advice = this.#advise(cost - Number(limit));
+    const advice = ownAdvice ?? this.#advise(cost - Number(limit));
     return new StoreError(error.code, `${error.message} ${advice}`, error.details);
   }
 

@@ -12,7 +12,7 @@ import { servedApi, type Api, type ServedApi } from '../models/endpoints/served-
 import { buildModelSchema, createModelSchema } from '../models/model-schema.ts';
 import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts';
 import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
-import { meterListRelations } from './list-relations.ts';
+import { meterBatches, meterListRelations } from './list-relations.ts';
 import { withFormerRelations } from '../models/endpoints/former-relations.ts';
 
 type Variables = Readonly<Record<string, unknown>>;
@@ -88,10 +88,9 @@ export class TenantSchema {
     const { base, compiled } = this.served;
     this.schema = parts.schema ?? createModelSchema(base, compiled);
     this.#sizing = typedSizing(this.schema, base, compiled);
-    meterListRelations(this.schema, compiled, {
-      sizing: this.#sizing,
-      maxCost: options.maxCost,
-    });
+    const costOptions = { sizing: this.#sizing, maxCost: options.maxCost };
+    meterListRelations(this.schema, compiled, costOptions);
+    meterBatches(this.schema, this.served, costOptions);
     if (options.isExtended) acceptHostContext(this.schema, base);
     this.#schemaBytes = estimateSchemaBytes(this.schema, base, pushed);
     this.visible = createVisibleSchemas(options.introspection, (roleSchema) => {

@@ -1,6 +1,6 @@
 import { latestUs, type Sibling } from '../../../replication/causality/cell.ts';
 import { reachesMajority, type Plan } from '../../../replication/coordinator/plan.ts';
-import type { StoreError } from '../../../base/errors.ts';
+import { StoreError, withoutStack } from '../../../base/errors.ts';
 import { fullMessageOf } from '../../models/validation/field-errors.ts';
 import type { HybridClock } from '../../../base/runtime/hybrid-clock.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
@@ -118,7 +118,8 @@ export function failedItem(
   error: StoreError,
 ): Extract<BatchItemResult, { error: unknown }> {
   const { code, outcome, details } = error;
-  const { writeId, givesDocumentSize, fields, advice } = details;
+  const { writeId, ...others } = details;
+  const { fields } = details;
   return {
     key,
     error: {
@@ -128,8 +129,7 @@ export function failedItem(
       ...(Array.isArray(fields) && { fields }),
     },
     ...(typeof writeId === 'string' ? { writeId } : {}),
-    ...(givesDocumentSize === true ? { givesDocumentSize } : {}),
-    ...(typeof advice === 'string' ? { advice } : {}),
+    cause: withoutStack(() => new StoreError(code, error.phrase, others)),
   };
 }
 

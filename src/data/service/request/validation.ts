@@ -68,6 +68,12 @@ export function checkCount(count: number, field: string): void {
   );
 }
 
+/** The typed API has its own limit on the size of a batch. */
+export function checkItems(items: readonly WriteOptions[]): void {
+  if (!items[0]?.record) checkCount(items.length, 'items');
+  for (const item of items) checkWriteOptions(item);
+}
+
 export function checkWriteOptions({ ttlSeconds, idempotencyKey }: WriteOptions): void {
   checkInteger('ttlSeconds', ttlSeconds, { min: 1, max: maxTtlSeconds });
   const length = idempotencyKey?.length;

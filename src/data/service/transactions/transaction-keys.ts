@@ -71,7 +71,7 @@ function checkSize({ checks, writes }: TransactArguments): void {
   throw badInput(message, 'writes', { limit, value: bytes });
 }
 
-function textsOf(write: TransactionWrite): readonly string[] {
+export function textsOf(write: TransactionWrite): readonly string[] {
   if (write.kind === 'update') return write.changes.flatMap(({ path, value }) => [path, value]);
   return write.kind === 'put' ? [write.value] : [];
 }

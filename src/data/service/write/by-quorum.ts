@@ -40,7 +40,7 @@ import { policies } from '../../metadata/policies.ts';
 import { notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
 import { mayCreateByEdits, withParentState } from './cascade-writes.ts';
-import { checkExistence, withKeptExpiry } from './evaluate.ts';
+import { checkExistence, checkStored, withKeptExpiry } from './evaluate.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
@@ -255,6 +255,7 @@ async function store(
   states: PriorStates,
 ): Promise<AppliedWrite> {
   throwIfRefused(write.references);
+  if (write.checkStored) await confirmStored(deps, write, states);
   const { current, majorityCell, found, nowMs } = states;
   const { key, keyspace, retryable } = write;
   const replaced = write.replacesCurrent ? current : undefined;
@@ -272,6 +273,17 @@ async function store(
     change = withKeptExpiry(change, toEntry(keyspace, key.ref.key, { cell: current, nowMs }));
   if (via === 'quorum') return mintAndForward(deps, key, { plan, change });
   return storeLww(deps, { ...write, change }, plan, states);
+}
+
+async function confirmStored(
+  { clock }: Deps,
+  write: PreparedWrite,
+  states: PriorStates,
+): Promise<void> {
+  const { current: cell = emptyCell, nowMs } = states;
+  const target = { keyspace: write.keyspace, key: write.key.ref.key };
+  const refusal = checkStored(write, await toEntryInTurn(clock, target, { cell, nowMs }));
+  if (refusal) throw refusal.error;
 }
 
 /** A reader's view of a consensus version can differ from the stored one without changing the digest. */

@@ -192,7 +192,7 @@ async function startRequest(
 }
 
 /** Returns the level of the read that precedes a deletion: the write's level, raised to the minimum read level. */
-function readLevelFor(
+export function readLevelFor(
   { defaultWriteLevel, minimumReadLevel }: Keyspace,
   { level, replicas }: ConsistencyOptions,
   path?: 'range',
@@ -214,11 +214,12 @@ function readLevelFor(
 function batchError(failed: readonly BatchItemResult[]): StoreError | undefined {
   const items = failed.filter((item) => 'error' in item);
   const uncertain = items.find(({ error }) => error.outcome === 'UNKNOWN');
-  const { error, advice } = uncertain ?? items[0] ?? {};
+  const { error, cause } = uncertain ?? items[0] ?? {};
+  const advice = cause?.details['advice'];
   // Repeating a deletion is harmless, so it is retryable despite the unknown outcome.
   const details = {
     ...(uncertain && { outcome: 'UNKNOWN', retryable: true }),
-    ...(advice && { advice }),
+    ...(advice !== undefined && { advice }),
   };
   return error && new StoreError(error.code as StoreError['code'], error.message, details);
 }

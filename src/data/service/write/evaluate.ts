@@ -140,7 +140,7 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
     return retryable && earlier === 'repeated'
       ? { kind: 'answer', result: { applied: true, overwritten: 0, isRepeated: true } }
       : refuse(earlier === 'repeated' ? existsError(refOf(before)) : earlier, { isHidden: true });
-  const refusal = checkExistence(write, before);
+  const refusal = checkExistence(write, before) ?? checkStored(write, before);
   if (refusal) return refusal;
   const change = completeChange(write, before, time);
   const step = decideChange({
@@ -280,6 +280,11 @@ function checkUpsert(
   const absent = { ...before, cell: emptyCell, live: [] };
   const mayCreate = !upsert || guard.canWrite(absent, editedText('{}', upsert.creation()));
   return mayCreate && !isHidden ? undefined : refuse(guard.denial());
+}
+
+export function checkStored(write: PreparedWrite, before: Entry): Refusal | undefined {
+  const error = before.live.length > 0 ? write.checkStored?.(before) : undefined;
+  return error && refuse(error);
 }
 
 function refOf({ keyspace, key }: Entry): RecordRef {

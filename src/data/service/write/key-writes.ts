@@ -8,7 +8,7 @@ import { inTurn } from '../records/validation-turns.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import { withLevel } from '../request/request-plan.ts';
 import { failedItem, type RequestScope } from '../request/request-scope.ts';
-import { checkCount, checkEdits, checkValue, checkWriteOptions } from '../request/validation.ts';
+import { checkEdits, checkItems, checkValue } from '../request/validation.ts';
 import type { SessionManager } from '../sessions/session-manager.ts';
 import type { Session } from '../sessions/session.ts';
 import { withOptions } from '../call.ts';
@@ -57,18 +57,14 @@ export async function writeMany(
   { keyspace, items, startsSession }: RequestArguments<'putMany'>,
 ): Promise<PutManyResult> {
   const { requests } = deps;
-  checkCount(items.length, 'items');
-  for (const item of items) checkWriteOptions(item);
+  checkItems(items);
   const keys = items.map(({ key }) => key);
   const scope = await requests.start(call, keyspace, { path: 'write', keys, startsSession });
   let { session } = scope;
   const absentKeys = new AbsentKeys(deps.coordinator);
   const run = async (item: PutManyArguments['items'][number]): Promise<BatchItemResult> => {
-    const { key, value } = item;
-    const write: Write =
-      value === null
-        ? { ...item, keyspace, kind: 'delete' }
-        : { ...item, keyspace, kind: 'put', value };
+    const { key } = item;
+    const write = writeOfItem(keyspace, item);
     try {
       const { result, addTo } = await apply(deps, scope, write, absentKeys);
       session = addTo(session);
@@ -90,6 +86,14 @@ export async function writeMany(
   });
   const isUntracked = !scope.isListed && !scope.isUnlistedOnQuorum;
   return requests.finish(scope, session, { results, isUntracked });
+}
+
+export function writeOfItem(keyspace: string, item: PutManyArguments['items'][number]): Write {
+  const { value, changes = [] } = item;
+  if (value === undefined) return { ...item, keyspace, kind: 'update', changes };
+  return value === null
+    ? { ...item, keyspace, kind: 'delete' }
+    : { ...item, keyspace, kind: 'put', value };
 }
 
 /** Performs one write of a started request. `addTo` adds the write to a session. */

@@ -72,6 +72,7 @@ export interface PreparedWrite {
    */
   readonly replacesCurrent: boolean;
   readonly guard: WriteGuard | undefined;
+  readonly checkStored?: WriteOptions['checkStored'];
   /** Set for a conditional write, which is always LINEARIZABLE. */
   readonly expect?: VerifiedExpectation | undefined;
   /** See `CompareAndSetArguments.keepChildren`. */
@@ -196,6 +197,7 @@ export function prepareWrite(
     isStrict: !readsFirst && isStrict(keyspace, args),
     replacesCurrent: readsFirst,
     guard: args.guard,
+    checkStored: args.checkStored,
     record: prepareRecord(keyspace, args, edits, upsert),
     protection,
     checkLists: plainCheck,

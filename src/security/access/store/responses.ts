@@ -1,3 +1,4 @@
+import { failedItem } from '../../../data/service/request/request-scope.ts';
 import type { Signer } from '../../../data/service/signing/signer.ts';
 import type {
   BatchItemResult,
@@ -20,7 +21,7 @@ import type {
   WriteRef,
 } from '../../../data/service/store.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
-import { absentEntry, publicMessage, redactError, redactReceipt } from '../redact.ts';
+import { absentEntry, redactError, redactReceipt } from '../redact.ts';
 import { userTransactionId } from '../transaction-id.ts';
 import type { UserRequest } from '../user-request.ts';
 import { withVisibleMembers } from '../visible-members.ts';
@@ -147,11 +148,9 @@ export class Responses {
     const { key } = item;
     if ('result' in item)
       return { key, result: this.write({ result: item.result, entry: item.result.entry }) };
-    const { code, outcome, fields } = item.error;
-    const message = publicMessage(code, item.advice) ?? item.error.message;
-    const error = { code, message, outcome, ...(fields && { fields }) };
+    const failed = failedItem(key, this.error(item.cause) as StoreError);
     const { writeId } = item;
-    return { key, error, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
+    return { ...failed, ...(writeId !== undefined && { writeId: this.issueWriteId(writeId) }) };
   }
 
   batch({ results, session, isUntracked }: PutManyResult): PutManyResult {

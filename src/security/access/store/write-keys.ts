@@ -1,7 +1,7 @@
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { testsValue } from '../../../replication/merging/edit.ts';
 import { failedItem } from '../../../data/service/request/request-scope.ts';
-import { checkCount, checkWriteOptions } from '../../../data/service/request/validation.ts';
+import { checkItems } from '../../../data/service/request/validation.ts';
 import type {
   BatchItemResult,
   Call,
@@ -14,6 +14,7 @@ import type {
   RequestArguments,
   ResultOf,
 } from '../../../data/service/store.ts';
+import { writeOfItem } from '../../../data/service/write/key-writes.ts';
 import { absentEntry } from '../redact.ts';
 import type { UserRequest } from '../user-request.ts';
 import { checkComparable, withVisibleMembers } from '../visible-members.ts';
@@ -131,8 +132,7 @@ export async function writeKeys(
   call: Call,
 ): Promise<PutManyResult> {
   const { deps, keyspace } = request;
-  checkCount(items.length, 'items');
-  for (const item of items) checkWriteOptions(item);
+  checkItems(items);
   const checked = await Promise.all(items.map((item) => authorizeItem(request, item)));
   const allowed = checked.flatMap((item) => ('error' in item ? [] : item.write));
   const batch = {
@@ -150,8 +150,7 @@ export async function writeKeys(
     const written = remaining.next().value;
     if (!written) throw new Error('putMany returned too few results');
     if ('error' in written) {
-      const error = { ...written.error, message: 'The value would be too large.' };
-      return written.givesDocumentSize && !item.isReadable ? { ...written, error } : written;
+      return { ...written, ...failedItem(written.key, withoutContent(written.cause, item)) };
     }
     const { receipt, session, writeId, overwritten, entry } = written.result;
     const shown = visible.get(entry) ?? absentEntry(entry);
@@ -165,8 +164,11 @@ async function authorizeItem(batch: UserRequest, item: Item) {
   // Items run concurrently, and each guard must know whether its own lookups have changed.
   const request = batch.fork();
   try {
-    const { overrides, isReadable } = await authorizeWrite(request, item);
-    return { isReadable, write: { ...item, ...overrides } };
+    const { overrides, isReadable } = await authorizeWrite(
+      request,
+      intendedWrite(writeOfItem(request.keyspace.name, item)),
+    );
+    return { overrides, isReadable, write: { ...item, ...overrides } };
   } catch (error) {
     if (error instanceof StoreError) return failedItem(item.key, error);
     throw error;

@@ -12,6 +12,7 @@ import type { TenantSchema } from '../../tenant-schemas/tenant-schema.ts';
 import { memoize } from '../../../../base/runtime/memoize.ts';
 import type { QueryResolvers } from '../../resolver-types.generated.ts';
 import { queryNamesOf } from '../queries/query-names.ts';
+import { writeNamesOf } from '../writes/write-names.ts';
 import { appCatalogField } from './app-base.ts';
 import { examplesOf } from './examples.ts';
 import { servedApi, type Api } from './served-api.ts';
@@ -61,9 +62,14 @@ function describe(
 ) {
   const { base, compiled } = servedApi(api, gatewayBase, stored);
   const names = queryNamesOf(compiled, base);
+  const writes = writeNamesOf(compiled, base);
   const declared = withAliasModels(stored.models);
   const models = compiled.models
-    .map((model, at) => ({ ...model, declaredAs: declared[at]?.names.type }))
+    .map((model, at) => ({
+      ...model,
+      declaredAs: declared[at]?.names.type,
+      writeNames: writes.get(model),
+    }))
     .filter(({ name }) => isShown(name))
     .map((model) => withApiNames(model, compiled.models));
   const described = models.map((model) => ({
@@ -108,7 +114,7 @@ export function catalogQuery(baseSchema: () => GraphQLSchema): Pick<QueryResolve
 function lookalikesOf({ served }: TenantSchema) {
   return Object.values(served.base.getMutationType()?.getFields() ?? {}).flatMap((field) => {
     const rule = ruleOfField('Mutation', field);
-    return rule?.custom && /^(create|update|delete)[A-Z]/.test(field.name)
+    return rule?.custom && /^(create|update|upsert|delete)[A-Z]/.test(field.name)
       ? { name: field.name, rule }
       : [];
   });

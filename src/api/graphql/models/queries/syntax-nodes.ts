@@ -33,7 +33,7 @@ function label(name: string, description: string, deprecation?: string) {
   return { ...named, directives: [directive] };
 }
 
-function typeNode(text: string): TypeNode {
+export function typeNode(text: string): TypeNode {
   if (!text.endsWith('!')) return nullableNode(text);
   return { kind: Kind.NON_NULL_TYPE, type: nullableNode(text.slice(0, -1)) };
 }

@@ -174,7 +174,7 @@ function pendingIn(
 }
 
 /** The levels can differ if a filter reads several models, each at its own default. */
-function weakestOf(receipts: readonly ClientReceipt[]): ClientReceipt {
+export function weakestOf(receipts: readonly ClientReceipt[]): ClientReceipt {
   const strength = ({ level }: ClientReceipt): number => (level ? levels[level].strength : 0);
   const weakest = receipts.reduce((a, b) => (strength(b) < strength(a) ? b : a));
   if (receipts.length === 1) return weakest;

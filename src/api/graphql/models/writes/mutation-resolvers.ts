@@ -1,46 +1,62 @@
-import type { GraphQLResolveInfo } from 'graphql';
-import type { CompiledSchema } from '../../../../data/models/model.ts';
+import type { Model } from '../../../../data/models/model.ts';
 import { rootFields } from '../../../../data/models/names.ts';
-import type { Call } from '../../../../data/service/store.ts';
 import { startsSession } from '../../consistency-options.ts';
 import { withAdditions } from '../../derived/writes.ts';
-import type { RequestContext } from '../../request-context.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
-import type { RootField } from '../root-field.ts';
+import type { Models } from '../reads/connection.ts';
+import type { FieldRequest, RootField } from '../root-field.ts';
+import type { BatchArguments } from './batch-plan.ts';
+import { writeBatch } from './batch.ts';
 import { toPayload, type RecordResult } from './payload.ts';
 import { planWrite, type MutationArguments, type TypedMutation } from './planned-write.ts';
 import { newRecordId, type GenerateId } from './record-id.ts';
 import { isTransaction } from './transaction-directive.ts';
-import { transactionResult } from './transaction.ts';
+import { transactionPayload } from './transaction.ts';
 import { withInputNames } from './renamed-input.ts';
+import type { WriteNames } from './write-names.ts';
 
-const actions = ['create', 'update', 'delete'] as const;
+const actions = {
+  create: 'create',
+  update: 'update',
+  delete: 'delete',
+  upsert: 'upsert',
+  createMany: 'create',
+  updateMany: 'update',
+  deleteMany: 'delete',
+} as const;
 
-/** Returns the create, update and delete fields of every model. */
-export function mutationResolvers({ models }: CompiledSchema): readonly RootField[] {
-  const all = models.flatMap((model) =>
-    actions.map((action): TypedMutation => ({ name: rootFields(model)[action], model, action })),
+/** Returns the mutations of every model. */
+export function mutationResolvers(
+  writes: ReadonlyMap<Model, WriteNames>,
+  models: Models,
+): readonly RootField[] {
+  const all = [...writes].flatMap(([model, names]) =>
+    (Object.keys(actions) as (keyof typeof actions)[]).map((kind) => {
+      const name = { ...rootFields(model), ...names }[kind];
+      return { name, model, kind, action: actions[kind], isBatch: kind !== actions[kind] };
+    }),
   );
   const mutations = new Map(all.map((mutation) => [mutation.name, mutation]));
   return all.map((mutation) => ({
     name: mutation.name,
-    kind: mutation.action,
+    kind: mutation.kind,
     model: mutation.model.name,
-    async run(call, args, context, info) {
-      const result = await (isTransaction(info)
-        ? transactionResult({ mutations, call, context, info })
-        : writeRecord(mutation, args, { call, context, info }));
-      return toPayload(mutation.model, result, call);
+    async run(call, given: BatchArguments, context, info) {
+      const request = { call, context, info };
+      const payload = isTransaction(info) && (await transactionPayload({ ...request, mutations }));
+      if (payload) return payload;
+      const args = withAdditions(given, String(info.path.key), context.preferences.quorate?.writes);
+      if (mutation.isBatch) return writeBatch(mutation, args, request, models);
+      return toPayload(mutation.model, await writeRecord(mutation, args, request), call);
     },
   }));
 }
 
 function writeRecord(
   mutation: TypedMutation,
-  given: MutationArguments,
-  { call, context, info }: { call: Call; context: RequestContext; info: GraphQLResolveInfo },
+  args: MutationArguments,
+  { call, context, info }: FieldRequest,
 ): Promise<RecordResult> {
-  const args = withAdditions(given, String(info.path.key), context.preferences.quorate?.writes);
   const idempotencyKey = orUndefined(args.idempotencyKey);
   const generateId: GenerateId = (creation) =>
     newRecordId(context, { ...creation, shape: mutation.model.shape, idempotencyKey });

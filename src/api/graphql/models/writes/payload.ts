@@ -1,3 +1,5 @@
+import type { StoreError } from '../../../../base/errors.ts';
+import { mapInSlices } from '../../../../base/runtime/time-slices.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import { besideRecord, payloadFields } from '../../../../data/models/names.ts';
 import { revisionOf } from '../../../../data/service/entry.ts';
@@ -5,6 +7,12 @@ import type { Call, EntryResult } from '../../../../data/service/store.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { FieldResolvers } from '../reads/record-fields.ts';
 import { toRecord } from '../../../query-runner/record.ts';
+import { requestContextOf } from '../../extensions/host-context.ts';
+import { extensionsOf } from '../../mask-errors.ts';
+import type { RequestContext } from '../../request-context.ts';
+import { weakestOf } from '../reads/connection.ts';
+import type { PlannedRecord } from './batch-plan.ts';
+import { withInputNames } from './renamed-input.ts';
 
 export interface RecordResult extends EntryResult {
   readonly writeId: string | undefined;
@@ -32,8 +40,73 @@ const memberResolver = (name: string) =>
 const record = memberResolver('record');
 
 /** Returns the resolvers of the fields whose names differ from those of the source's members. */
-export function payloadResolvers(model: Model): FieldResolvers {
+export function payloadResolvers(model: Model, others = payloadFields): FieldResolvers {
   const { one } = model.names;
-  if (!payloadFields.includes(one)) return { [one]: record };
+  if (!others.includes(one)) return { [one]: record };
   return { [one]: record, [besideRecord(model, one)]: memberResolver(one) };
+}
+
+/** The fields beside the record in a `TaskResult`. */
+export const resultFields = ['index', 'id', 'revision', 'writeId', 'error'];
+
+interface BatchRecord extends Omit<PlannedRecord, 'write'> {
+  readonly outcome:
+    | { readonly result: RecordResult }
+    | { readonly cause: StoreError; readonly writeId?: string };
+}
+
+/** The source object of a `TaskBatchPayload`. */
+export interface BatchPayload {
+  readonly records: readonly BatchRecord[];
+  readonly call: Call;
+  readonly session: string;
+  /** See `PutManyResult`. */
+  readonly isUntracked?: boolean;
+}
+
+export function batchResolvers(model: Model): FieldResolvers {
+  const resolve = (batch: BatchPayload, _args: unknown, host: RequestContext) =>
+    mapInSlices(requestContextOf(host).clock, batch.records, (one) => toResult(model, one, batch));
+  return { ...batchSummaries, results: { resolve } };
+}
+
+/** Returns one result for each record that was written, even if its ID was given twice. */
+function writtenIn({ records }: BatchPayload): readonly RecordResult[] {
+  return [
+    ...new Set(records.flatMap(({ outcome }) => ('result' in outcome ? outcome.result : []))),
+  ];
+}
+
+const batchSummaries = {
+  count: sourceOnly((batch: BatchPayload) => writtenIn(batch).length),
+  errorCount: sourceOnly(
+    ({ records }: BatchPayload) => records.filter(({ outcome }) => 'cause' in outcome).length,
+  ),
+  receipt: sourceOnly((batch: BatchPayload) => {
+    // The records of a transaction share one receipt.
+    const receipts = [...new Set(writtenIn(batch).map(({ receipt }) => receipt))];
+    return receipts.length > 0 ? weakestOf(receipts) : null;
+  }),
+};
+
+function toResult(
+  model: Model,
+  { index, id, input, outcome }: BatchRecord,
+  { call }: BatchPayload,
+) {
+  if ('cause' in outcome) {
+    const cause = withInputNames(outcome.cause, model, input);
+    const error = { ...extensionsOf(cause), message: cause.message };
+    return { index, id, error, writeId: outcome.writeId };
+  }
+  const { result } = outcome;
+  return {
+    index,
+    id,
+    revision: revisionOf(result.entry.cell),
+    get writeId() {
+      return result.writeId;
+    },
+    record: toRecord(model.shape, result.entry, { call, session: call.options.session }),
+  };
 }
