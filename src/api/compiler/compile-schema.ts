@@ -34,6 +34,7 @@ import { readStoredFields } from './stored-fields.ts';
 import { reportTakenNames, withTakenNames } from './taken-names.ts';
 import { checkRestoredFields, readNaming, withNamesOf } from './stored-names.ts';
 import { withStoredNames } from './renames.ts';
+import { removedFieldsAfter, withFieldHistory } from './field-history.ts';
 
 export type CompileResult =
   | { readonly compiled: CompiledSchema; readonly warnings: readonly SchemaProblem[] }
@@ -78,7 +79,7 @@ export function* compileInSteps(
       const deps = { baseSchema, declarations, naming, previous, problems };
       const stored = problems.count === 0 ? withStoredNames(declared, deps) : [];
       if (problems.count === 0) {
-        const models = withQueriedDefaults(stored.map(({ model }) => model));
+        const models = withQueriedDefaults(stored.map((one) => withFieldHistory(one, deps)));
         yield;
         const api = printApi(stored, declarations);
         yield;
@@ -114,6 +115,7 @@ function keepNames(
     ...compiled,
     ...(storedNames && { storedNames }),
     ...(removedNames.length > 0 && { removedNames }),
+    ...removedFieldsAfter(previous, compiled.models),
   };
 }
 

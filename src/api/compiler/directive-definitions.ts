@@ -35,7 +35,7 @@ directive @set on FIELD_DEFINITION
 directive @unique on FIELD_DEFINITION
 directive @caseInsensitive(ignoreAccents: Boolean) on FIELD_DEFINITION
 directive @searchable on FIELD_DEFINITION
-directive @renamed(from: [String!]!) on OBJECT | FIELD_DEFINITION
+directive @renamed(from: [String!]!) on OBJECT | FIELD_DEFINITION | ENUM_VALUE
 directive @hasMany(index: String!) on FIELD_DEFINITION
 directive @belongsTo(field: String!, onDelete: OnDelete, mustExist: Boolean) on FIELD_DEFINITION
 

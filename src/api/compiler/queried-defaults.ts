@@ -16,6 +16,9 @@ export function withQueriedDefaults(models: readonly Model[]): readonly Model[] 
     );
     const queriedDefaults = [...new Set([...indexed, ...read].map(({ name }) => name))];
     if (queriedDefaults.length === 0) return model;
+    // Any record with a derived ID can lack them, because an upsert stores no defaults.
+    if (model.shape.derivedFrom)
+      return { ...model, shape: { ...model.shape, impliesDefaults: true } };
     return { ...model, shape: { ...model.shape, queriedDefaults } };
   });
 }

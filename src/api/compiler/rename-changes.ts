@@ -2,6 +2,7 @@ import { apiShapeOf, memberName, withAliasModels } from '../../data/models/alias
 import { namedTypeOf, printFieldType } from '../../data/models/field-types.ts';
 import type { Field, Model, RecordShape } from '../../data/models/model.ts';
 import { typeNameOf } from '../../data/models/names.ts';
+import { storedValuesOf, toCurrentLeaf } from '../../data/models/stored-forms.ts';
 
 export interface RenameChanges {
   /** The renames, by the keyspace of their model. */
@@ -54,10 +55,34 @@ export function findRenameChanges(
       apiShapeOf(old),
       apiShapeOf(model),
       typeNameOf(model),
-    ))
+    )) {
       compare(from.map(namedField), to.map(namedField), { type, keyspace: model.name });
+      for (const description of new Set(to.flatMap((field) => describeValues(type, field, from))))
+        steps.push({ model: model.name, description });
+    }
   }
   return { steps, breaks: [...breaks] };
+}
+
+/** Describes the changes of a field's default and of the names of its enum's values. */
+function describeValues(owner: string, field: Field, before: readonly Field[]): readonly string[] {
+  const old = before.find((one) => memberName(one) === memberName(field));
+  if (!old || field.aliasOf) return [];
+  const { name, type, newDefault, defaultValue = 'null' } = field;
+  const steps = Object.values(storedValuesOf(type) ?? {}).flatMap((stored) => {
+    const [from, to] = [old.type, type].map((one) => toCurrentLeaf(one, stored)) as [
+      string,
+      string,
+    ];
+    return from === to
+      ? []
+      : `Rename ${namedTypeOf(type).name}.${from} to ${to}. It stays stored as "${stored}", and every client now receives ${to}.`;
+  });
+  if (newDefault === undefined || newDefault === old.newDefault) return steps;
+  return [
+    ...steps,
+    `Change the default of ${owner}.${name} to ${newDefault}. A record that does not store the field still reads as ${defaultValue}, also if the generic API writes it later.`,
+  ];
 }
 
 interface Owner {

@@ -22,7 +22,8 @@ import type { Declarations, DeclaredModel } from './declarations.ts';
 import { findDirective } from './directives.ts';
 import type { Problems } from './problems.ts';
 import { readFieldRules, readRules } from './rules.ts';
-import { formerNames, type Naming } from './stored-names.ts';
+import { declaredValues, formerNames, type Naming } from './stored-names.ts';
+import { namedTypeOf, withNamedType } from '../../data/models/field-types.ts';
 
 interface Deps {
   readonly baseSchema: GraphQLSchema;
@@ -61,7 +62,7 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
     parent: naming.keyspace(parent),
   }));
   const named = mapFields(model.shape, (fields, type) =>
-    fields.flatMap((field) => withFieldAliases(field, type, deps)),
+    fields.flatMap((field) => withFieldAliases(withStoredValues(field, deps), type, deps)),
   );
   const hasRenamedFields = [named.fields, ...Object.values(named.objects)]
     .flat()
@@ -70,6 +71,12 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
     ...named,
     ...readFieldRules({ model: declaration, declarations, problems, naming }),
     name,
+    enums: Object.fromEntries(
+      Object.entries(named.enums).map(([type, all]) => [
+        type,
+        all.map((one) => naming.member(type, one)),
+      ]),
+    ),
     ...(cascades && { cascades }),
     ...(references && { references }),
     ...(named.derivedFrom && { derivedFrom: named.derivedFrom.map((field) => member(field)) }),
@@ -108,6 +115,19 @@ function toStoredModel({ model, declaration }: DeclaredModel, deps: Deps): Model
 function aliasesOf(type: string, field: string, { declarations }: Deps): readonly string[] {
   const declared = declarations.objects.get(type)?.fields.get(field);
   return declared ? formerNames(declared) : [];
+}
+
+function withStoredValues(field: Field, { declarations, naming }: Deps): Field {
+  const type = namedTypeOf(field.type);
+  const declaration = declarations.enums.get(type.name);
+  if (type.kind !== 'enum' || !declaration) return field;
+  const entries = [...declaredValues(declaration)].flatMap(([name, value]) => {
+    const [names, stored] = [[name, ...formerNames(value)], naming.member(type.name, name)];
+    return names.some((one) => one !== stored) ? names.map((one) => [one, stored] as const) : [];
+  });
+  if (entries.length === 0) return field;
+  const storedValues = Object.fromEntries(entries);
+  return { ...field, type: withNamedType(field.type, { ...type, storedValues }) };
 }
 
 function withFieldAliases(field: Field, type: string, deps: Deps): readonly Field[] {

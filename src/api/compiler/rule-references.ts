@@ -12,6 +12,7 @@ import type { Declarations, ObjectDeclaration } from './declarations.ts';
 import { suggest } from './problems.ts';
 import { isRelation } from './stored-fields.ts';
 import type { Naming } from './stored-names.ts';
+import { namedTypeOf, type NamedFieldType } from '../../data/models/field-types.ts';
 
 interface Deps {
   readonly model: ObjectDeclaration;
@@ -78,10 +79,48 @@ class ReferenceChecker {
   }
 
   #followRenames(node: ASTNode, operands: readonly (FieldType | undefined)[]): void {
+    this.#followValues(node, operands);
     if (node.op === '[]') this.#renameKey(operands[0], node.args[1]);
     else if (node.op === 'in') this.#renameKey(operands[1], node.args[0]);
     else if (node.op !== '==' && node.op !== '!=' && !isTest(node))
       for (const type of operands) this.#checkNotRenamed(type, node);
+  }
+
+  /** Rules see the stored names of enum values, so only a literal or a value of the same type compares with one. */
+  #followValues(node: ASTNode, operands: readonly (FieldType | undefined)[]): void {
+    if (node.op === '[]') this.#checkNotRenamed(operands[1], node);
+    if (node.op !== '==' && node.op !== '!=' && node.op !== 'in') return;
+    for (const [at, operand] of operands.entries()) {
+      if (!operand || !this.#hasRenamedValues(operand)) continue;
+      const [type, other] = [namedTypeOf(operand), operands[1 - at]];
+      const isKeyTest = node.op === 'in' && at === 1 && operand.kind === 'object';
+      if (!isKeyTest && !(other && namedTypeOf(other).name === type.name))
+        this.#renameValue(type, node.args[at === 0 ? 1 : 0]);
+    }
+  }
+
+  #renameValue(type: NamedFieldType, node: ASTNode): void {
+    const name = stringOf(node);
+    if (node.op === 'list')
+      for (const item of node.args) {
+        this.#compare(type, item);
+        this.#renameValue(type, item);
+      }
+    else if (name !== undefined)
+      this.#replaceString(node, this.#deps.naming?.member(type.name, name) ?? name);
+    else if (node.op !== 'value') this.#checkNotRenamed(type, node);
+  }
+
+  #hasRenamedValues(type: FieldType): boolean {
+    const { declarations, naming } = this.#deps;
+    const names = new Set(naming ? [namedTypeOf(type).name] : []);
+    for (const name of names) {
+      for (const value of declarations.enums.get(name)?.values.keys() ?? [])
+        if (naming?.member(name, value) !== value) return true;
+      for (const { field } of declarations.objects.get(name)?.stored.values() ?? [])
+        names.add(namedTypeOf(field.type).name);
+    }
+    return false;
   }
 
   #storedName(holder: FieldType | undefined, field: string): string {
@@ -103,6 +142,7 @@ class ReferenceChecker {
   /** Reports whether a value of the type can have a member whose stored name differs from its field's. */
   #isRenamed(type: FieldType | undefined): boolean {
     if (type?.kind === 'list') return this.#isRenamed(type.item);
+    if (type?.kind === 'enum') return this.#hasRenamedValues(type);
     if (type?.kind !== 'object' || !this.#deps.naming) return false;
     const known = this.#renamedTypes.get(type.name);
     if (known !== undefined) return known;
@@ -115,9 +155,15 @@ class ReferenceChecker {
 
   /** The value's type is lost here, so a later use of a renamed field would silently read a missing member. */
   #checkNotRenamed(type: FieldType | undefined, { start }: ASTNode): void {
-    if (!this.#isRenamed(type)) return;
-    const hint = 'Name its fields directly, as in value.title.';
-    this.#deps.report(start, 'A rule cannot use a value with renamed fields in this way.', hint);
+    if (!type || !this.#isRenamed(type)) return;
+    const [subject, hint] =
+      namedTypeOf(type).kind === 'enum'
+        ? [
+            'an enum with renamed values',
+            "Compare it with names in quotes, as in value.role == 'OWNER' && auth.role in ['OWNER', 'ADMIN'].",
+          ]
+        : ['a value with renamed fields', 'Name its fields directly, as in value.title.'];
+    this.#deps.report(start, `A rule cannot use ${subject} in this way.`, hint);
   }
 
   #variable(name: string, offset: number, loop: Loop): FieldType | undefined {

@@ -4,19 +4,21 @@ import { apiShapeOf, memberName, withAliasModels } from '../../data/models/alias
 import type { CompiledSchema, Field, Model, StoredNames } from '../../data/models/model.ts';
 import { typeNameOf } from '../../data/models/names.ts';
 import { findRemovals, findUncovered, membersIn } from './removed-names.ts';
-import type { Declarations } from './declarations.ts';
+import type { Declarations, EnumDeclaration } from './declarations.ts';
 import { findDirective, type Directive } from './directives.ts';
 import { schemaLimits } from './limits.ts';
 import { suggest, type Problems } from './problems.ts';
 import { isInheritedName } from './read-declarations.ts';
 import { isRelation } from './stored-fields.ts';
+import { allFieldsOf, toCurrentLeaf } from '../../data/models/stored-forms.ts';
+import { namedTypeOf } from '../../data/models/field-types.ts';
 
 interface Declared {
   readonly node: { readonly name: NameNode };
   readonly directives: readonly Directive[];
 }
 
-/** The stored names of a file's models, and of the fields of each of its types, by their names in the file. */
+/** The stored names of a file's models, and of the fields or values of each of its types, by their names in the file. */
 export interface Naming {
   readonly keyspace: (model: string) => string;
   readonly member: (type: string, field: string) => string;
@@ -62,7 +64,7 @@ export function withNamesOf(models: readonly Model[], previous: Previous | undef
 }
 
 export function readNaming(
-  { objects }: Declarations,
+  { objects, enums }: Declarations,
   previous: Previous | undefined,
   problems: Problems,
 ): Naming {
@@ -101,11 +103,48 @@ export function readNaming(
     };
     members.set(name, assign(scope, known, problems));
   }
+  for (const one of enums.values()) members.set(one.name, nameValues(one, before, known, problems));
   return {
     keyspace: (model) => keyspaces.get(model) ?? model,
     member: (type, field) => members.get(type)?.get(field) ?? field,
     storedNames: known.size > 0 ? Object.fromEntries(known) : undefined,
   };
+}
+
+export function declaredValues({ node, values }: EnumDeclaration): ReadonlyMap<string, Declared> {
+  return new Map(
+    node.values?.map((one) => [
+      one.name.value,
+      { node: one, directives: values.get(one.name.value) ?? [] },
+    ]),
+  );
+}
+
+/** No name of a value can be the stored name of another, so that tools can accept both. */
+function nameValues(
+  declaration: EnumDeclaration,
+  before: readonly Model[],
+  known: Map<string, string>,
+  problems: Problems,
+): ReadonlyMap<string, string> {
+  const [declared, prefix] = [declaredValues(declaration), `${declaration.name}.`];
+  const shape = before.find((model) => Object.hasOwn(model.shape.enums, declaration.name))?.shape;
+  const field =
+    shape && allFieldsOf(shape).find(({ type }) => namedTypeOf(type).name === declaration.name);
+  const published = (shape?.enums[declaration.name] ?? []).map((stored) =>
+    field ? (toCurrentLeaf(field.type, stored) as string) : stored,
+  );
+  const pattern = /^(?!(true|false|null)$)[A-Za-z]\w*$/;
+  checkFormerNames(declared, { taken: declared, pattern, problems });
+  const assigned = assign({ prefix, declared, published, removed: [] }, known, problems);
+  const owners = new Map([...assigned].map(([name, stored]) => [stored, name]));
+  for (const [name, one] of problems.count === 0 ? declared : []) {
+    const taken = [name, ...formerNames(one)].find((each) => (owners.get(each) ?? name) !== name);
+    if (taken === undefined) continue;
+    const message = `${prefix}${owners.get(taken) ?? ''} is still stored as "${taken}".`;
+    problems.add(one.node.name, message, 'Use another name.');
+  }
+  return assigned;
 }
 
 interface NameCheck {

@@ -25,7 +25,7 @@ export function createDispatch(baseRunner: Runner, selector: SchemaSelector) {
 
   async function startOnce(operation: Operation): Promise<Started> {
     const { models, host } = operation;
-    const args = (models?.runner ?? baseRunner).argumentsOf(operation);
+    const args = (models?.runner ?? baseRunner).argumentsOf(adapted(operation));
     checkSelectsField(args);
     return (host?.executor ?? subscriberFor(models))(args) as Promise<Started>;
   }
@@ -43,7 +43,8 @@ export function createDispatch(baseRunner: Runner, selector: SchemaSelector) {
     return attempt({ ...operation, models: newer, host: newHost });
   }
 
-  const runOnce = (operation: Operation) => (operation.models?.runner ?? baseRunner).run(operation);
+  const runOnce = (operation: Operation) =>
+    (operation.models?.runner ?? baseRunner).run(adapted(operation));
 
   return {
     subscriberFor,
@@ -59,6 +60,13 @@ export function createDispatch(baseRunner: Runner, selector: SchemaSelector) {
       return running instanceof Promise ? running.then(check) : check(running);
     },
   };
+}
+
+function adapted(given: Operation): Operation {
+  const operation = given.models?.adapt(given) ?? given;
+  const { host, document } = operation;
+  if (!host || document === given.document) return operation;
+  return { ...operation, host: { ...host, args: { ...host.args, document } } };
 }
 
 function explained(result: ExecutionResult, operation: Operation): ExecutionResult {

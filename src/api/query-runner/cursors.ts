@@ -3,6 +3,9 @@ import { badInput } from '../../base/errors.ts';
 import type { SortKey, SortOrder } from '../../data/queries/sort-order.ts';
 import type { Caller, Tokens } from '../../data/service/store.ts';
 import { isStop, type Stop } from './stops.ts';
+import { readingOf } from '../../data/models/stored-forms.ts';
+import { declaredTypeAt } from '../../data/models/declared-members.ts';
+import type { RecordShape } from '../../data/models/model.ts';
 
 export interface Position {
   /** The place in the order. Cursors that clients hold contain this name. */
@@ -28,13 +31,13 @@ export function digestOf(value: unknown): string {
 export class QueryCursors {
   readonly #store: Tokens;
   readonly #caller: Caller;
-  readonly #model: string;
+  readonly #shape: RecordShape;
   readonly #order: SortOrder;
 
-  constructor(store: Tokens, caller: Caller, model: string, order: SortOrder) {
+  constructor(store: Tokens, caller: Caller, shape: RecordShape, order: SortOrder) {
     this.#store = store;
     this.#caller = caller;
-    this.#model = model;
+    this.#shape = shape;
     this.#order = order;
   }
 
@@ -58,7 +61,7 @@ export class QueryCursors {
     const text = this.#store.openQueryCursor(this.#caller, this.#scope(), token);
     if (text === undefined)
       throw badInput(
-        `Argument "${field}" is not a cursor of ${this.#model} in this order. Pass it back with the "where" and "orderBy" that returned it, or start again without a cursor.`,
+        `Argument "${field}" is not a cursor of ${this.#shape.name} in this order. Pass it back with the "where" and "orderBy" that returned it, or start again without a cursor.`,
         field,
       );
     const payload = JSON.parse(text) as Payload;
@@ -77,6 +80,12 @@ export class QueryCursors {
       ({ path, direction, ignoreCase, ignoreAccents, isDecimal }) =>
         `${path.join('.')} ${direction}${ignoreCase ? ' i' : ''}${ignoreAccents ? ' a' : ''}${isDecimal ? ' d' : ''}`,
     );
-    return `${this.#model}:${fields.join(',')}`;
+    // A cursor from before a change of type holds a value that no longer compares with the others.
+    const readings = this.#order.fields.map(({ path }) => {
+      const type = declaredTypeAt(this.#shape, path);
+      return type && readingOf(type);
+    });
+    const suffix = readings.some(Boolean) ? ` ${readings.join()}` : '';
+    return `${this.#shape.name}:${fields.join(',')}${suffix}`;
   }
 }

@@ -10,6 +10,8 @@ import { parseDateTime } from '../../base/runtime/date-time.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import { elementSpans, memberSpans, rootSource, type JsonSource } from '../../base/json/source.ts';
 import { RawJson } from '../../base/json/raw.ts';
+import { convert } from '../../base/json/conversions.ts';
+import { readingOf } from '../../data/models/stored-forms.ts';
 
 /** The fields of a record or an embedded object, as GraphQL serializes them. Every field of the type is present, but an embedded object may inherit those that are not stored. */
 export type Values = Readonly<Record<string, unknown>>;
@@ -140,7 +142,7 @@ function decodeNullable(
   }
   switch (type.kind) {
     case 'scalar':
-      return decodeScalar(type.name, stored);
+      return decodeScalar(type.name, convert(readingOf(type), value), stored.source);
     case 'enum':
       if (shape.enums[type.name]?.includes(value as string)) return value;
       throw mismatch(`a value of the enum ${type.name}`, value);
@@ -194,7 +196,7 @@ const plainScalars = {
   BigInt: exact('BigInt'),
 };
 
-function decodeScalar(name: ScalarName, { value, source }: Stored): unknown {
+function decodeScalar(name: ScalarName, value: unknown, source: Stored['source']): unknown {
   if (name === 'JSON') {
     if (!source) throw new Error('the text of a JSON field was not located');
     return Object.freeze(new RawJson(source.text.slice(source.span.start, source.span.end)));

@@ -52,7 +52,7 @@ export async function readOwnRecords(
   const convert = (field: 'after' | 'before'): string | undefined => {
     const token = page[field];
     if (token === undefined) return undefined;
-    const cursors = new QueryCursors(store, call.caller, model.name, new SortOrder([], false));
+    const cursors = new QueryCursors(store, call.caller, model.shape, new SortOrder([], false));
     return cursors.sign({ mark: [readable.keyAt(token, field)] });
   };
   const converted = { ...page, after: convert('after'), before: convert('before') };

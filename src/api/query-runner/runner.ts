@@ -1,6 +1,10 @@
 import { StoreError } from '../../base/errors.ts';
 import { countEntries } from '../../data/service/records/shown-size.ts';
-import { collationAt, type IndexInput } from '../../replication/indexing/definition.ts';
+import {
+  collationAt,
+  conversionAt,
+  type IndexInput,
+} from '../../replication/indexing/definition.ts';
 import { keyspaceFor } from '../../data/models/model-keyspace.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import { joinOf, relationsIn } from '../../data/queries/joins.ts';
@@ -191,7 +195,7 @@ function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIn
 
 /** Leaves out the defaults, which `toValues` takes from the keyspace too. */
 const definitionOf = memoize((index: IndexInput) =>
-  index.fields.map((path, at) => `${path} ${collationAt(index, at)}`).join(),
+  index.fields.map((path, at) => [path, collationAt(index, at), conversionAt(index, at)]).join(),
 );
 
 async function readPages(
@@ -272,7 +276,7 @@ async function toPageRequest(
   const { limit, reverse } = checkPage(args.first, args.last);
   const offset = checkInteger('offset', args.offset, { min: 0, max: deps.maxScannedRecords }) ?? 0;
   const order = new SortOrder(fields, reverse);
-  const cursors = new QueryCursors(deps.store, deps.caller, model.name, order);
+  const cursors = new QueryCursors(deps.store, deps.caller, model.shape, order);
   const readKey = async (id: string) => {
     const context = { model, isRelated: false, omitValues: false };
     const batches = await reads.read([{ kind: 'keys', keys: [id] }], context);

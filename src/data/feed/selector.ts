@@ -182,6 +182,7 @@ function describe({ index, from, to }: Selection): string {
     ...caseInsensitiveFields,
     ...(index.accentInsensitiveFields ?? []),
     ...((decimalFields ?? defaults) ? [{ decimalFields, defaults }] : []),
+    ...(index.conversions ?? []),
     ...(index.decodings ? [{ isConverting: 'isConverting' in index && index.isConverting }] : []),
   ]);
 }

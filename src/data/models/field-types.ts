@@ -7,6 +7,11 @@ export function namedTypeOf(type: FieldType): NamedFieldType {
   return type.kind === 'list' ? namedTypeOf(type.item) : type;
 }
 
+/** Replaces the type inside any lists. */
+export function withNamedType(type: FieldType, named: NamedFieldType): FieldType {
+  return type.kind === 'list' ? { ...type, item: withNamedType(type.item, named) } : named;
+}
+
 /** Prints a type as GraphQL does. `nameOf` can substitute the name of an input type. */
 export function printFieldType(
   { type, isRequired }: Pick<Field, 'type' | 'isRequired'>,

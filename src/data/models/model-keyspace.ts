@@ -7,6 +7,7 @@ import {
 import type { Rule } from '../rules/rule.ts';
 import { isDecimalType } from './exact-scalars.ts';
 import type { Field, Model, ModelSettings, RecordShape } from './model.ts';
+import { conversionOf } from './stored-forms.ts';
 
 export type KeyspaceIndex = IndexInput & { readonly unique: boolean };
 
@@ -29,6 +30,7 @@ export function keyspaceFor({ settings, rules, indexes, shape }: Model): ModelKe
       accentInsensitiveFields: fields.filter((one) => one.ignoresAccents).map(pointerTo),
       decimalFields: fields.filter(({ type }) => isDecimalType(type)).map(pointerTo),
       defaults: fields.filter((field) => canBeMissing(shape, field)).flatMap(defaultOf),
+      conversions: fields.flatMap(conversionsOf),
     });
     return { ...index, unique: isUnique };
   });
@@ -39,13 +41,20 @@ export function keyspaceFor({ settings, rules, indexes, shape }: Model): ModelKe
 /** It always carries the field's default, so that writes need not store it. */
 function wordIndexOf(field: Field): KeyspaceIndex {
   const [name, fields] = [wordIndexName(field.name), [pointerTo(field)]];
-  const index = toIndexInput({ name, fields, wordFields: fields, defaults: defaultOf(field) });
+  const options = { defaults: defaultOf(field), conversions: conversionsOf(field) };
+  const index = toIndexInput({ name, fields, wordFields: fields, ...options });
   return { ...index, unique: false };
 }
 
 /** A GraphQL name has no character that a JSON Pointer would escape. */
 export function pointerTo({ name, type }: Field): string {
   return type.kind === 'list' ? `/${name}/*` : `/${name}`;
+}
+
+/** A decimal field lists a number and its digits under one term anyway. */
+function conversionsOf(field: Field): NonNullable<IndexInput['conversions']> {
+  const to = conversionOf(field.type);
+  return to && !isDecimalType(field.type) ? [{ field: pointerTo(field), to }] : [];
 }
 
 function canBeMissing({ impliesDefaults, queriedDefaults }: RecordShape, { name }: Field): boolean {

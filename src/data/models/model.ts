@@ -22,8 +22,14 @@ export type ExactScalarName = (typeof exactScalarNames)[number];
 export type ScalarName = (typeof scalarNames)[number];
 
 export type FieldType =
-  | { readonly kind: 'scalar'; readonly name: ScalarName }
-  | { readonly kind: 'enum'; readonly name: string }
+  /** `formerTypes` are those whose values the field has taken over. They decide its stored form. */
+  | {
+      readonly kind: 'scalar';
+      readonly name: ScalarName;
+      readonly formerTypes?: readonly ScalarName[];
+    }
+  /** `storedValues` has the stored name of each renamed value, by its current name and then by its aliases. */
+  | { readonly kind: 'enum'; readonly name: string; readonly storedValues?: StoredNames }
   /** A type without `@model`, whose value is stored inside the record. */
   | { readonly kind: 'object'; readonly name: string }
   | { readonly kind: 'list'; readonly item: FieldType; readonly isItemRequired: boolean };
@@ -33,8 +39,10 @@ export interface Field {
   readonly name: string;
   readonly type: FieldType;
   readonly isRequired: boolean;
-  /** JSON text. It is stored when a record is created, and read in place of a missing member. */
+  /** JSON text in the stored form. It is read in place of a missing member. See also `creationDefault`. */
   readonly defaultValue?: string;
+  /** Set if a push has changed the default. Creations store this one, and `defaultValue` stays for the older records. */
+  readonly newDefault?: string;
   /** From `@counter` or `@set`. */
   readonly merge?: 'counter' | 'set';
   /** From `@counter(min, max)`. */
@@ -79,7 +87,7 @@ export interface FieldCheck extends Bounds {
 export interface RecordShape {
   readonly name: string;
   readonly fields: readonly Field[];
-  /** The values of the enums that the fields use, by name. */
+  /** The stored values of the enums that the fields use, by name. */
   readonly enums: Readonly<Record<string, readonly string[]>>;
   /** The fields of the object types that the fields use, by name. */
   readonly objects: Readonly<Record<string, readonly Field[]>>;
@@ -90,6 +98,8 @@ export interface RecordShape {
   readonly queriedDefaults?: readonly string[];
   /** Set in a keyspace's copy once an index or a rule has read a default that its records can lack. */
   readonly impliesDefaults?: true;
+  /** Makes `has`, `in` and `size` see the defaults that a record lacks. Rules that an earlier release stored do not. */
+  readonly showsDefaults?: true;
   /** From `@generated`: a USER cannot choose a record's ID. */
   readonly isGenerated?: true;
   /** From `@generated(from:)`: the stored names of the fields whose `derivedId` is each record's ID. */
@@ -202,10 +212,14 @@ export interface CompiledSchema {
   readonly typeDefs: string;
   /** Set if the file takes a built-in or generated name, which earlier releases refuse. */
   readonly takesReservedNames?: true;
+  /** Set unless the tenant has had a schema since before its subgraph's shared inputs got a prefix. */
+  readonly prefixesSubgraph?: true;
   /** Every push carries these on, so a name finds its data after `@renamed` is removed, and in an earlier file. */
   readonly storedNames?: StoredNames;
   /** The keyspaces, and the `Keyspace.member`s and `Embedded.member`s, that hold the data of removed models and fields. */
   readonly removedNames?: readonly string[];
+  /** The removed fields that had another type or default before, by `fieldKey`, for a push that brings them back. */
+  readonly removedFields?: Readonly<Record<string, Field>>;
 }
 
 export interface SchemaProblem {

@@ -1,6 +1,7 @@
 import { date, dateTime, dyn, type Type } from '../rules/cel/static-type.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import type { Field, FieldType, RecordShape, ScalarName } from './model.ts';
+import { readingOf } from './stored-forms.ts';
 
 /** Int and Float are doubles, as in all JSON that rules read. */
 const scalars: Readonly<Record<ScalarName, Type>> = {
@@ -24,7 +25,12 @@ export const recordTypeOf = memoize((shape: RecordShape): Type => {
       const presence = presenceOf(isRequired);
       return [field, { ...typeOf(type), presence, defaultValue }] as const;
     });
-    const object: Type = { kind: 'map', name, fields: new Map(entries) };
+    const object: Type = {
+      kind: 'map',
+      name,
+      fields: new Map(entries),
+      showsDefaults: shape.showsDefaults,
+    };
     objects.set(name, object);
     return object;
   };
@@ -34,7 +40,7 @@ export const recordTypeOf = memoize((shape: RecordShape): Type => {
       return { kind: 'list', name: `[${item.name ?? ''}${type.isItemRequired ? '!' : ''}]`, item };
     }
     const { name } = type;
-    if (type.kind === 'scalar') return { ...scalars[type.name], name };
+    if (type.kind === 'scalar') return { ...scalars[type.name], name, reading: readingOf(type) };
     if (type.kind === 'enum') return { kind: 'string', name, values: shape.enums[name] ?? [] };
     return objects.get(name) ?? objectType(name, shape.objects[name] ?? []);
   };

@@ -3,7 +3,8 @@ import { isDecimal } from '../../base/json/decimal.ts';
 import { Decimal } from './cel/decimal.ts';
 import { parseDate, parseTimestamp } from './cel/time.ts';
 import { dyn, isDate, isDateTime, type Type } from './cel/static-type.ts';
-import { CalendarDate, DateTime, RecordMap, type Value } from './cel/values.ts';
+import { CalendarDate, DateTime, DefaultedRecord, RecordMap, type Value } from './cel/values.ts';
+import { convert } from '../../base/json/conversions.ts';
 
 interface Typed {
   readonly type: Type;
@@ -45,7 +46,8 @@ export class JsonInput {
   }
 }
 
-export function toCelValue(json: unknown, type = dyn): Value {
+export function toCelValue(stored: unknown, type = dyn): Value {
+  const json = convert(type.reading, stored);
   if (typeof json === 'string') return toExactValue(json, type);
   if (typeof json !== 'object' || json === null) return json as Value;
   if (Array.isArray(json)) return json.map((item) => toCelValue(item, type.item));
@@ -68,8 +70,18 @@ export const defaultOf = memoize((field: Type): Value =>
   toRecordValue(JSON.parse(field.defaultValue ?? 'null'), field),
 );
 
+const defaultsOf = memoize(({ fields }: Type) => {
+  const defaults = new Map<Value, Value>();
+  for (const [name, field] of fields ?? []) {
+    const value = defaultOf(field);
+    if (value !== null) defaults.set(name, value);
+  }
+  return defaults;
+});
+
 /** Drops null members at every depth, and reads DateTime fields. A value that does not fit its type stays as it is. */
-function toRecordValue(json: unknown, type: Type): Value {
+function toRecordValue(stored: unknown, type: Type): Value {
+  const json = convert(type.reading, stored);
   if (typeof json === 'string') {
     if (isDate(type) || !isDateTime(type)) return toExactValue(json, type);
     const ns = parseTimestamp(json);
@@ -77,7 +89,11 @@ function toRecordValue(json: unknown, type: Type): Value {
   }
   if (typeof json !== 'object' || json === null) return json as Value;
   if (Array.isArray(json)) return json.map((item) => toRecordValue(item, type.item ?? dyn));
-  const record = new RecordMap();
+  return toRecordMap(json, type);
+}
+
+function toRecordMap(json: object, type: Type): RecordMap {
+  const record = type.showsDefaults ? new DefaultedRecord(defaultsOf(type)) : new RecordMap();
   record.fields = type.fields;
   for (const [name, member] of Object.entries(json)) {
     const field = type.fields?.get(name);

@@ -1,5 +1,6 @@
 import { badInput } from '../../base/errors.ts';
 import { formatPath, namesIn } from '../../base/json/pointer.ts';
+import type { Conversion } from '../../base/json/conversions.ts';
 
 /** How an index reads some of its fields. Each list is stored only if it is not empty. */
 export interface FieldOptions {
@@ -12,6 +13,8 @@ export interface FieldOptions {
   /** The `fields` in which a numeric string, such as "1.50", is indexed as a number. */
   readonly decimalFields?: readonly string[] | undefined;
   readonly defaults?: readonly FieldDefault[] | undefined;
+  /** The fields whose type a push has changed. Their values and arguments are converted first. */
+  readonly conversions?: readonly { readonly field: string; readonly to: Conversion }[] | undefined;
 }
 
 /** The value that is indexed for an object that lacks a field's member. */
@@ -56,6 +59,7 @@ export function toIndexInput(index: IndexInput): IndexInput {
     ...(wordFields.length > 0 && { wordFields }),
     ...(decimalFields.length > 0 && { decimalFields }),
     ...(defaults.length > 0 && { defaults }),
+    ...(index.conversions?.[0] && { conversions: index.conversions }),
   };
 }
 
@@ -79,6 +83,10 @@ export function foldingNote(index: FieldOptions): string {
 
 export function defaultAt(index: IndexInput, position: number): FieldDefault | undefined {
   return index.defaults?.find(({ field }) => field === index.fields[position]);
+}
+
+export function conversionAt(index: IndexInput, position: number): Conversion | undefined {
+  return index.conversions?.find(({ field }) => field === index.fields[position])?.to;
 }
 
 /** Everything that is needed to compute the terms of a keyspace's cells. */

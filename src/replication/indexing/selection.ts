@@ -1,7 +1,7 @@
 import { badInput, marked, phrase } from '../../base/errors.ts';
 import { prefixBounds } from '../placement/key-bounds.ts';
 import { compareKeys } from '../placement/key-order.ts';
-import { collationAt, type IndexDefinition } from './definition.ts';
+import { collationAt, conversionAt, type IndexDefinition } from './definition.ts';
 import {
   afterAllValues,
   encodePrefix,
@@ -12,6 +12,7 @@ import {
 } from './encoding.ts';
 import {
   collate,
+  converted,
   cutTerm,
   expiringTerm,
   isOverflowTerm,
@@ -201,7 +202,8 @@ function encodeArgument(
   index: IndexDefinition,
   position: number,
 ): string {
-  const [collation, value] = [collationAt(index, position), parseValue(text)];
+  const collation = collationAt(index, position);
+  const value = converted(conversionAt(index, position), parseValue(text));
   const isRounded = index.decodings !== undefined && collation !== 'decimal';
   const encoded = encodeValue(collate(collation, isRounded ? rounded(value) : value));
   if (typeof encoded === 'string') return encoded;

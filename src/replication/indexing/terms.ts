@@ -5,6 +5,7 @@ import { parseDateTime } from '../../base/runtime/date-time.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import {
   collationAt,
+  conversionAt,
   defaultAt,
   indexLimits,
   wildcard,
@@ -23,6 +24,7 @@ import {
 } from './encoding.ts';
 import { foldAccents, foldCase } from './fold-case.ts';
 import { indexedPartOf, wordsOf, wordsStartingWith } from './words.ts';
+import { convert, type Conversion } from '../../base/json/conversions.ts';
 
 /** Starts the terms that hold an index's values. */
 export function valuePrefix({ id }: IndexDefinition): string {
@@ -108,7 +110,7 @@ export function wordTermsOf(
   value: unknown,
   start: string,
 ): readonly string[] {
-  const [text] = pathsOf(index).map((path) => valueAt(value, path));
+  const [text] = pathsOf(index).map((path) => converted(path.conversion, valueAt(value, path)));
   const words = typeof text === 'string' ? wordsStartingWith(text, start) : [];
   return words.map((word) => valuePrefix(index) + (encodeValue(indexedPartOf(word)) as string));
 }
@@ -230,6 +232,7 @@ interface Path {
   readonly inElement?: readonly string[];
   readonly collation: Collation;
   readonly decoding: Decoding | undefined;
+  readonly conversion: Conversion | undefined;
   /** The field's default, from `parseValue`. */
   readonly fallback: { readonly value: unknown; readonly replacesNull: boolean } | undefined;
 }
@@ -240,7 +243,8 @@ const pathsOf = memoize((index: IndexDefinition): readonly Path[] =>
     const collation = collationAt(index, position);
     const given = defaultAt(index, position);
     const fallback = given && { value: parseValue(given.value), replacesNull: given.replacesNull };
-    const options = { collation, fallback, decoding: index.decodings?.[position] };
+    const conversion = conversionAt(index, position);
+    const options = { collation, fallback, conversion, decoding: index.decodings?.[position] };
     if (at < 0) return { names, ...options };
     return { names: names.slice(0, at), inElement: names.slice(at + 1), ...options };
   }),
@@ -256,7 +260,7 @@ function encodeField(
   { encode, maxElements }: typeof strictData,
 ): readonly (string | Skipped)[] {
   const { inElement, collation } = path;
-  const value = valueAt(root, path);
+  const value = converted(path.conversion, valueAt(root, path));
   if (collation === 'words')
     return typeof value === 'string'
       ? wordsOf(value).map((word) => encode(indexedPartOf(word)))
@@ -279,13 +283,19 @@ export function elementsOf(value: unknown): readonly unknown[] | undefined {
 const storedTime = /^.{10}T.{8}\.\d{3}Z$/;
 
 /** With a decoding, this must agree with the value that `toRow` gives a filter. */
-function indexedForm({ collation, decoding }: Path, value: unknown): unknown {
+function indexedForm({ collation, decoding, conversion }: Path, stored: unknown): unknown {
+  const value = converted(conversion, stored);
   if (!decoding) return collate(collation, value);
   if (typeof value === 'object') return value instanceof ExactNumber ? rounded(value) : null;
   if (collation === 'decimal' && !isDecimal(value)) return value;
   const isRespelled = decoding === 'time' && typeof value === 'string' && !storedTime.test(value);
   const timeMs = isRespelled ? parseDateTime(value) : undefined;
   return timeMs === undefined ? collate(collation, value) : new Date(timeMs).toISOString();
+}
+
+/** Like `convert`, for a value from `parseValue`. */
+export function converted(to: Conversion | undefined, value: unknown): unknown {
+  return to ? convert(to, rounded(value)) : value;
 }
 
 /** Returns the form in which a field indexes a value or an argument. The words of a search are folded already. */

@@ -1,5 +1,5 @@
 import { memoize } from '../../base/runtime/memoize.ts';
-import { collationAt, defaultAt } from '../../replication/indexing/definition.ts';
+import { collationAt, conversionAt, defaultAt } from '../../replication/indexing/definition.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { namedTypeOf } from '../../data/models/field-types.ts';
 import { pointerTo } from '../../data/models/model-keyspace.ts';
@@ -14,6 +14,7 @@ import type { AccessDeps } from './access-deps.ts';
 import { TimeLimit } from './time-limit.ts';
 import { startUserRequest, type UserRequest } from './user-request.ts';
 import { publicShapeOf } from '../../data/models/field-rules.ts';
+import { conversionOf } from '../../data/models/stored-forms.ts';
 
 /** Only the last one is kept, because a gateway caches the claims of many tokens. */
 const lastDerived = memoize<Keyspace, { claims?: Claims; filters?: ImpliedFilters | undefined }>(
@@ -99,6 +100,7 @@ function indexStartingWith({ model, indexes }: Keyspace, name = ''): string | un
       index.fields.every((path) => scalars?.includes(path)) &&
       !index.wordFields &&
       collationAt(index, 0) !== 'decimal' &&
+      conversionAt(index, 0) === conversionOf(field.type) &&
       (isStored || defaultAt(index, 0)?.value === defaultValue),
   )?.name;
 }

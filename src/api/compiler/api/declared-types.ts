@@ -121,10 +121,15 @@ export function printEmbedded({ name, node, stored }: ObjectDeclaration): readon
 }
 
 export function printEnum({ name, node, values }: EnumDeclaration): string {
-  const members = (node.values ?? []).map((value) => ({
-    name: value.name.value,
-    description: describe(value, `The value \`${value.name.value}\`.`),
-    deprecation: deprecationOf(values.get(value.name.value) ?? []),
-  }));
+  const members = (node.values ?? []).flatMap((value) => {
+    const directives = values.get(value.name.value) ?? [];
+    const current = {
+      name: value.name.value,
+      description: describe(value, `The value \`${value.name.value}\`.`),
+      deprecation: deprecationOf(directives),
+    };
+    // Of the names for one stored value, graphql-js serializes the last.
+    return andAliases(current, formerNames({ node: value, directives })).toReversed();
+  });
   return printType(`enum ${name}`, describe(node, `The values of ${name}.`), members);
 }

@@ -1,8 +1,10 @@
 import {
+  assertEnumType,
   assertObjectType,
   assertUnionType,
   assertScalarType,
   getNamedType,
+  GraphQLEnumType,
   isObjectType,
   isTypeDefinitionNode,
   Kind,
@@ -12,7 +14,7 @@ import {
 } from 'graphql';
 import { StoreError } from '../../../base/errors.ts';
 import { exactScalarsIn } from '../../../data/models/exact-scalars.ts';
-import type { CompiledSchema, Model } from '../../../data/models/model.ts';
+import type { CompiledSchema, FieldType, Model } from '../../../data/models/model.ts';
 import { typeNameOf, typesOf } from '../../../data/models/names.ts';
 import { attachExactScalar } from '../../compiler/exact-scalars.ts';
 import { markPrintable } from '../execution/printer.ts';
@@ -46,6 +48,13 @@ import { batchResolvers, payloadResolvers, resultFields } from './writes/payload
 import type { WriteNames } from './writes/write-names.ts';
 import { finish, type Steps } from '../../../base/runtime/time-slices.ts';
 import { withAliases } from '../../../data/models/aliases.ts';
+import {
+  allFieldsOf,
+  storedValuesOf,
+  toCurrentLeaf,
+  toStoredLeaf,
+} from '../../../data/models/stored-forms.ts';
+import { namedTypeOf } from '../../../data/models/field-types.ts';
 
 /**
  * Returns a tenant's schema: `base` plus the typed API, with resolvers and guards. Its built-in types, except the
@@ -72,6 +81,8 @@ export function* buildModelSchema(
   for (const name of exactScalarsIn(compiled.models.map(({ shape }) => shape)))
     attachExactScalar(assertScalarType(schema.getType(name)), name);
   for (const [model, names] of writes) attachTypes(schema, model, models, names);
+  for (const { type } of compiled.models.flatMap(({ shape }) => allFieldsOf(shape)))
+    if (storedValuesOf(type)) attachStoredValues(schema, type);
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && !base.getType(type.name)) prepareOwnType(type);
   assertUnionType(schema.getType('_Entity')).resolveType = (record: ModelRecord) =>
@@ -105,6 +116,15 @@ function checkNames(base: GraphQLSchema, { definitions }: DocumentNode): void {
     'CONFLICT',
     `The pushed schema defines "${taken}", which this gateway now defines too. Push a schema that uses another name, or rename it in the gateway's extensions.`,
   );
+}
+
+/** Resolvers deal in the stored names of enum values. */
+function attachStoredValues(schema: GraphQLSchema, type: FieldType): void {
+  const own = assertEnumType(schema.getType(namedTypeOf(type).name));
+  for (const value of own.getValues()) value.value = toStoredLeaf(type, value.name);
+  // The operations that read and follow parts have coerced values as their variables.
+  own.parseValue = (value): unknown =>
+    GraphQLEnumType.prototype.parseValue.call(own, toCurrentLeaf(type, value));
 }
 
 function attachTypes(

@@ -112,12 +112,19 @@ function charsOf(selected: readonly Selected[]): number {
 }
 
 function treeOf(
-  { models: { schema }, document, variables: given, context }: TypedOperation,
-  operation: OperationDefinitionNode,
+  typed: TypedOperation,
+  declared: OperationDefinitionNode,
   { variables: own }: Part,
 ): Tree | Error {
+  const { models, context } = typed;
+  const { schema } = models;
+  const { document, variables: parsed } = models.adapt({
+    ...typed,
+    variables: own ?? typed.variables,
+  });
+  const operation = getOperationAST(document, typed.operationName) ?? declared;
   const source = own ? () => rootSource(JSON.stringify(own)) : context.variablesSource;
-  const raw = withRawJson(schema, operation, { parsed: own ?? given, source });
+  const raw = withRawJson(schema, operation, { parsed, source });
   const definitions = operation.variableDefinitions ?? [];
   const { coerced: variables, errors } = getVariableValues(schema, definitions, raw, {
     maxErrors: 1,

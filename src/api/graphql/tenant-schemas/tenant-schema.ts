@@ -1,4 +1,12 @@
-import { visit, type DocumentNode, type GraphQLError, type GraphQLSchema } from 'graphql';
+import {
+  getOperationAST,
+  Kind,
+  visit,
+  type OperationDefinitionNode,
+  type DocumentNode,
+  type GraphQLError,
+  type GraphQLSchema,
+} from 'graphql';
 import { StoreError } from '../../../base/errors.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
 import type { PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
@@ -14,8 +22,18 @@ import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts'
 import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
 import { meterBatches, meterListRelations } from './list-relations.ts';
 import { withFormerRelations } from '../models/endpoints/former-relations.ts';
+import { FormerInputs, type Adapted } from '../models/endpoints/former-inputs.ts';
 
 type Variables = Readonly<Record<string, unknown>>;
+
+interface Inputs {
+  readonly document: DocumentNode;
+  readonly operationName?: string | null | undefined;
+  readonly variables: Variables;
+}
+
+/** Each is validated separately, with the fragments that it uses. */
+const maxAdaptedOperations = 8;
 
 export interface TenantSchemaOptions {
   readonly introspection: 'everything' | 'by role';
@@ -39,6 +57,7 @@ interface Derived {
   /** The last result that had a `sizeKeyOf`. */
   readonly metrics: WeakMap<DocumentNode, { size: DocumentMetrics; key: string }>;
   readonly documents: WeakMap<DocumentNode, Map<string, DocumentNode>>;
+  readonly adapted: WeakMap<DocumentNode, Map<OperationDefinitionNode, Adapted>>;
   documentBytes: number;
 }
 
@@ -64,6 +83,7 @@ export class TenantSchema {
   readonly visible: VisibleSchemas;
   readonly #options: TenantSchemaOptions;
   readonly #sizing: Sizing;
+  readonly #inputs: FormerInputs;
   readonly #schemaBytes: number;
   readonly #measuredAs = new WeakMap<DocumentNode, DocumentNode>();
   #roleBytes = 0;
@@ -87,6 +107,7 @@ export class TenantSchema {
     this.isFallback = parts.isFallback ?? false;
     const { base, compiled } = this.served;
     this.schema = parts.schema ?? createModelSchema(base, compiled);
+    this.#inputs = new FormerInputs(this.schema, compiled.models);
     this.#sizing = typedSizing(this.schema, base, compiled);
     const costOptions = { sizing: this.#sizing, maxCost: options.maxCost };
     meterListRelations(this.schema, compiled, costOptions);
@@ -167,12 +188,45 @@ export class TenantSchema {
   validate(document: DocumentNode): readonly GraphQLError[] {
     const cached = this.#derived.errors.get(document);
     if (cached) return cached;
-    const errors = validateDocument(this.schema, document);
     if (this.#derived.documentBytes > maxDocumentBytes) this.#derived = this.#createDerived();
+    const found = validateDocument(this.schema, document);
+    const errors = found.length > 0 && this.#isValidIfAdapted(document) ? [] : found;
     this.#derived.errors.set(document, errors);
     this.#derived.documentBytes += estimateDocumentBytes(document, errors);
     this.#options.onResize(this);
     return errors;
+  }
+
+  #isValidIfAdapted(document: DocumentNode): boolean {
+    const operations = document.definitions.filter(
+      (node) => node.kind === Kind.OPERATION_DEFINITION,
+    );
+    if (operations.length > maxAdaptedOperations || !this.#inputs.mayAffect(document)) return false;
+    const adapted = operations.map((operation) => this.#adapted(document, operation));
+    return (
+      adapted.some(({ isChanged }) => isChanged) &&
+      adapted.every((one) => validateDocument(this.schema, one.document).length === 0)
+    );
+  }
+
+  /** Gives a valid operation's inputs their current types. Call it before executing the operation. */
+  adapt<Given extends Inputs>(given: Given): Given {
+    const operation =
+      this.#inputs.mayAffect(given.document) &&
+      getOperationAST(given.document, given.operationName);
+    if (!operation) return given;
+    const { document, isChanged, variables } = this.#adapted(given.document, operation);
+    return { ...given, ...(isChanged && { document }), variables: variables(given.variables) };
+  }
+
+  #adapted(document: DocumentNode, operation: OperationDefinitionNode): Adapted {
+    const all = this.#derived.adapted.get(document) ?? new Map<OperationDefinitionNode, Adapted>();
+    const cached = all.get(operation);
+    if (cached) return cached;
+    const adapted = this.#inputs.adapt(document, operation);
+    this.#derived.adapted.set(document, all.set(operation, adapted));
+    this.#derived.documentBytes += estimateDocumentBytes(document, []);
+    return adapted;
   }
 
   /** Caches a document that is derived from `source`. `key` must name everything else that `build` depends on. */
@@ -221,6 +275,7 @@ export class TenantSchema {
       errors: new WeakMap(),
       metrics: new WeakMap(),
       documents: new WeakMap(),
+      adapted: new WeakMap(),
       documentBytes: 0,
     };
   }

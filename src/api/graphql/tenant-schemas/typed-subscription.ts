@@ -27,7 +27,17 @@ function createEventResolver(
     const [problem] = current.validate(args.document);
     // The problem itself is left out, because its suggestions are not filtered by role.
     if (problem) throw schemaChangedError('It selects something that was changed or removed.');
-    const result = await execute({ ...args, schema: current.schema, rootValue });
+    const { document, variables } = current.adapt({
+      ...args,
+      variables: args.variableValues ?? {},
+    });
+    const result = await execute({
+      ...args,
+      document,
+      variableValues: variables,
+      schema: current.schema,
+      rootValue,
+    });
     if (result.data === undefined) throw schemaChangedError('Its variables no longer fit.');
     if (result.data !== null) return result;
     // An error has removed the whole event, and the subscriber must still be able to resume after it.

@@ -22,6 +22,7 @@ import { policies } from '../policies.ts';
 import { resolutions, type ResolveRule } from '../resolution.ts';
 import { compileRules } from '../../rules/compile.ts';
 import { operations, type Rule } from '../../rules/rule.ts';
+import { conversionNames } from '../../../base/json/conversions.ts';
 
 const levelName = z.enum(Object.keys(levels) as [LevelName, ...LevelName[]]);
 
@@ -89,6 +90,10 @@ export const fieldOptionsSchema = z.object({
   wordFields: z.array(z.string()).readonly().optional(),
   decimalFields: z.array(z.string()).readonly().optional(),
   defaults: z.array(defaultSchema).readonly().optional(),
+  conversions: z
+    .array(z.object({ field: z.string(), to: z.enum(conversionNames) }))
+    .readonly()
+    .optional(),
 });
 
 const indexSchema = z.object({

@@ -11,6 +11,7 @@ import { policies } from '../policies.ts';
 import { usesRegionFeatures } from './keyspace-regions.ts';
 import type { KeyspaceSettings } from './keyspace.ts';
 import { fenceOlderGateways, isFenced } from './older-gateways.ts';
+import { allFieldsOf, hasHistory } from '../../models/stored-forms.ts';
 
 /** Keyspace settings that an older gateway would ignore, and remove when it rewrites the keyspace's record. */
 interface NewerSetting {
@@ -59,8 +60,11 @@ export function usesModelSafeguards(definitions: Definitions): boolean {
     field.isSearchable ?? field.ignoresAccents ?? limitsItems(field);
   return (
     shapesIn(definitions).some(({ derivedFrom }) => derivedFrom) ||
-    indexes.some((index) => index.wordFields ?? index.accentInsensitiveFields) ||
     shapesIn(definitions).some(({ fieldRules }) => fieldRules) ||
+    indexes.some(
+      (index) => index.wordFields ?? index.accentInsensitiveFields ?? index.conversions,
+    ) ||
+    shapesIn(definitions).some((one) => one.showsDefaults ?? allFieldsOf(one).some(hasHistory)) ||
     shapesIn(definitions).some(({ references }) => references) ||
     shapesIn(definitions).some(
       ({ fields, objects, partitionBy }) =>

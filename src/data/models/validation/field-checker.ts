@@ -5,6 +5,8 @@ import { checkBounds, type FieldError } from './field-errors.ts';
 import { isMembers, memberOf, memberPath } from './misfit.ts';
 import { compilePattern, patternLimits } from './pattern.ts';
 import { checkWords } from './word-limits.ts';
+import { convert } from '../../../base/json/conversions.ts';
+import { readingOf } from '../stored-forms.ts';
 
 /** Beyond this many errors, only the first of each further field is listed. A list can have any number. */
 const maxErrors = 100;
@@ -48,7 +50,7 @@ export class FieldChecker {
   checkValue(field: Field, slot: { type: FieldType; path: string }, value: unknown): void {
     const { type, path } = slot;
     if (type.kind === 'object') this.checkMembers(this.#objects[type.name] ?? [], path, value);
-    else if (type.kind !== 'list') this.#checkLeaf(field, path, value);
+    else if (type.kind !== 'list') this.#checkLeaf(field, path, convert(readingOf(type), value));
     else if (Array.isArray(value)) {
       if (type === field.type && this.#isListed(field))
         this.#report(field, path, checkItems(field, countItems(field, value)));

@@ -2,6 +2,8 @@ import { marked, phrase, StoreError, type Phrase } from '../../../base/errors.ts
 import { canonicalDecimal, isDecimal } from '../../../base/json/decimal.ts';
 import { exactScalars, isDecimalType, isStoredForm } from '../exact-scalars.ts';
 import type { ExactScalarName, Field, FieldType, RecordShape, ScalarName } from '../model.ts';
+import { convert } from '../../../base/json/conversions.ts';
+import { readingOf } from '../stored-forms.ts';
 
 /** The first reason why a value does not fit its model. */
 export interface Misfit {
@@ -92,7 +94,7 @@ function findLeafMisfit(
 ): Misfit | undefined {
   if (type.kind === 'scalar') {
     const [expected, fits] = scalars[type.name];
-    return fits(value) ? undefined : unexpected(path, expected, value);
+    return fits(convert(readingOf(type), value)) ? undefined : unexpected(path, expected, value);
   }
   const values = shape.enums[type.name] ?? [];
   if (isString(value) && values.includes(value)) return undefined;

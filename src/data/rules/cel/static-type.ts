@@ -24,10 +24,14 @@ export interface Type {
   readonly presence?: 'required' | 'optional';
   /** The JSON text of a field's default, which is read in place of a missing member. */
   readonly defaultValue?: string | undefined;
+  /** Converts the stored form of a field whose type has changed. */
+  readonly reading?: 'digits' | 'date' | undefined;
   /** The type of a list's items. */
   readonly item?: Type;
   /** The fields of a model or an embedded type. */
   readonly fields?: ReadonlyMap<string, Type>;
+  /** Set if the object has the defaults of its `fields` as members. Otherwise only a selection reads them. */
+  readonly showsDefaults?: true | undefined;
   /** The values of an enum. */
   readonly values?: readonly string[];
 }

@@ -70,6 +70,44 @@ export class RecordMap extends Map<Value, Value> {
   cleared: string[] | undefined;
 }
 
+/** A record that has each default where queries read it. It shares them, because a list can hold 80,000 empty objects. */
+export class DefaultedRecord extends RecordMap {
+  readonly #defaults: ValueMap;
+
+  constructor(defaults: ValueMap) {
+    super();
+    this.#defaults = defaults;
+  }
+
+  override get(name: Value): Value | undefined {
+    if (typeof name !== 'string') return undefined;
+    // A required field can hold a null from when it was optional.
+    const isNull = this.cleared?.includes(name) && this.fields?.get(name)?.presence === 'optional';
+    return isNull ? undefined : (super.get(name) ?? this.#defaults.get(name));
+  }
+
+  override has(name: Value): boolean {
+    return this.get(name) !== undefined;
+  }
+
+  override get size(): number {
+    return this.#members().size;
+  }
+
+  override keys(): MapIterator<Value> {
+    return this.#members().keys();
+  }
+
+  override [Symbol.iterator](): MapIterator<[Value, Value]> {
+    return this.#members().entries();
+  }
+
+  #members(): ValueMap {
+    const implied = [...this.#defaults].filter(([name]) => !super.has(name) && this.has(name));
+    return new Map([...super.entries(), ...implied]);
+  }
+}
+
 interface KnownPart {
   readonly knownFields: readonly string[];
   /** The fields of which only some items are known. */

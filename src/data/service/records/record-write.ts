@@ -19,6 +19,7 @@ import {
 } from './protected-write.ts';
 import { roundEdit, roundRecord } from './rounded-numbers.ts';
 import { prepareUpsert, type Upsert } from './upsert.ts';
+import { withStoredScalar, withStoredScalars } from './stored-scalars.ts';
 
 /**
  * Makes a write a typed mutation. A creation then requires an absent key, and an update or a deletion an existing
@@ -34,6 +35,8 @@ export interface RecordWrite {
   readonly isKeyHashed?: boolean;
   /** The time in a creation's idempotency key, if it has one, in Unix ms. */
   readonly keyTimeMs?: number | undefined;
+  /** The content with the model's first defaults. A retry must repeat this, so that it survives a change of them. */
+  readonly identity?: { readonly value?: string; readonly edits?: readonly Edit[] };
   /** Appended to the write ID. See `cascadeSuffix`. */
   readonly writeIdSuffix?: string;
 }
@@ -129,9 +132,9 @@ function checkContext(
 /** Gives a generic write the form that a typed one has. */
 function normalize(keyspace: Keyspace, shape: RecordShape, { value, edits }: Content): Content {
   return {
-    value: value && withDistinctSets(shape, roundRecord(keyspace, value)),
+    value: value && withDistinctSets(shape, roundRecord(keyspace, withStoredScalars(shape, value))),
     edits: edits
-      ?.flatMap((edit) => roundEdit(keyspace, edit))
+      ?.flatMap((edit) => roundEdit(keyspace, withStoredScalar(shape, edit)))
       .map((edit) => withDistinctSet(shape, edit)),
   };
 }

@@ -15,6 +15,7 @@ import {
   type Author,
 } from './protected-write.ts';
 import { hasFreshIds } from '../../models/protected-fields.ts';
+import { creationDefault } from '../../models/stored-forms.ts';
 
 export interface Upsert {
   /** False if the writer may not choose an ID, and so can only change a record. */
@@ -87,8 +88,9 @@ function creationOf(
   { shape, edits, author: { sub }, nowMs }: UpsertRequest,
   named: Named,
 ): readonly [Edit, ...Edit[]] {
-  const members = shape.fields.flatMap(({ name, defaultValue }) => {
-    const text = named.get(name) ?? (shape.derivedFrom ? undefined : defaultValue);
+  const members = shape.fields.flatMap((field) => {
+    const { name } = field;
+    const text = named.get(name) ?? (shape.derivedFrom ? undefined : creationDefault(field));
     return text === undefined ? [] : [[name, text] as const];
   });
   const value = completeRecord(shape, objectText(members), { before: undefined, sub, nowMs });

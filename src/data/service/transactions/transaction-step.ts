@@ -102,6 +102,14 @@ function checkOperation(
   };
 }
 
+function contentInputs(write: TransactionKey['write']): readonly unknown[] {
+  const { value, edits } = write?.record?.identity ?? {};
+  return [
+    write?.kind === 'put' ? (value ?? write.value) : undefined,
+    write?.kind === 'update' && (edits ?? write.changes).map(editIdentity),
+  ];
+}
+
 function recordInputs(write: TransactionKey['write']): readonly unknown[] {
   return write?.record ? [write.record.action, write.context] : [];
 }
@@ -116,8 +124,7 @@ export function fingerprintOf(
     key,
     check?.expect,
     write?.kind,
-    write?.kind === 'put' ? write.value : undefined,
-    write?.kind === 'update' && write.changes.map(editIdentity),
+    ...contentInputs(write),
     write?.ttlSeconds,
     write?.keepExpiry === true,
     write?.overwrite === true,

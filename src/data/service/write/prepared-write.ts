@@ -271,10 +271,11 @@ function needsCurrentValue({ kind }: Edit, { sloppy }: WriteOptions): boolean {
 /** The fingerprint is stored, so its inputs and their order must not change. They exclude what the gateway sets. */
 function retryIdentity(
   target: { keyspace: Keyspace; key: string },
-  { args, value, fingerprintExtras, edits = [] }: WriteRequest,
+  { args, fingerprintExtras, ...content }: WriteRequest,
   level: ResolvedLevel['name'],
 ): Retryable | undefined {
   if (args.idempotencyKey === undefined) return undefined;
+  const { value, edits = [] } = { ...content, ...args.record?.identity };
   return retryable(target, args.idempotencyKey, [
     // A generated key already covers the input. The value also has defaults, which a push may change before a retry.
     createsGenerated(args.record) || args.record?.isKeyHashed ? null : value,

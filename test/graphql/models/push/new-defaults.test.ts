@@ -146,14 +146,16 @@ test('a unique index counts the default, in the push and in later writes', () =>
     await here.put('Task', 'c', { title: 'same', rank: 2 });
   }));
 
-test('a default changes only if all records store the field, and reads follow the index', () =>
+test('a default that is no longer allowed changes only if all records store the field, and reads follow the index', () =>
   withGateways(async ({ world, here }) => {
-    const [first, second] = [1, 2].map((value) => task(rank(value), index('rank')));
+    const [first, second] = [1, 2].map((value) =>
+      task(`${rank(value)} @check(min: ${value})`, index('rank')),
+    );
     await here.push(task());
     await here.put('Task', 'a', { title: 'a' });
     await here.push(first);
     expect((await failure(here.push(second))).message).toContain('"rank" is not stored');
-    await here.put('Task', 'a', { title: 'a', rank: 1 });
+    await here.put('Task', 'a', { title: 'a', rank: 3 });
     await here.push(second);
     await here.put('Task', 'b', { title: 'b' });
     // A gateway serves the first schema until the second one is published.

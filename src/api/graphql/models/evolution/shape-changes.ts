@@ -82,6 +82,8 @@ function findNewLimit(previous: Field | undefined, field: Field): string | undef
   return bounds && !isDeepStrictEqual(bounds, previous?.bounds) ? 'has new bounds' : undefined;
 }
 
+const widenings = ['Int Float', 'Int BigInt', 'Int Decimal', 'BigInt Decimal'];
+
 /** Returns whether every value of one type is a value of the other. The caller compares the members of named types. */
 function fits(from: FieldType, to: FieldType): boolean {
   if (from.kind === 'list' && to.kind === 'list')
@@ -90,10 +92,10 @@ function fits(from: FieldType, to: FieldType): boolean {
   if (from.kind === 'list' || from.kind === 'object') return false;
   if (to.name === 'String')
     return (
-      from.kind === 'enum' || ['ID', 'String', 'DateTime', ...exactScalarNames].includes(from.name)
+      from.kind === 'enum' ||
+      ['ID', 'Int', 'String', 'DateTime', ...exactScalarNames].includes(from.name)
     );
   // An enum can have the name of an exact scalar.
   if (from.kind === 'enum') return false;
-  if (from.name === 'BigInt' && to.name === 'Decimal') return true;
-  return from.name === to.name || (from.name === 'Int' && to.name === 'Float');
+  return from.name === to.name || widenings.includes(`${from.name} ${to.name}`);
 }

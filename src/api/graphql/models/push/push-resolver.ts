@@ -1,5 +1,6 @@
 import type { GraphQLSchema } from 'graphql';
 import { StoreError } from '../../../../base/errors.ts';
+import type { CompiledSchema } from '../../../../data/models/model.ts';
 import { typeNameOf } from '../../../../data/models/names.ts';
 import { finishInSlices } from '../../../../base/runtime/time-slices.ts';
 import { isSameJson } from '../../../../data/schemas/pushes/model-state.ts';
@@ -11,9 +12,18 @@ import { compileInSteps } from '../../../compiler/compile-schema.ts';
 import { locateModel } from '../../../compiler/locate-model.ts';
 import { readEarlierSchemas } from './earlier-schemas.ts';
 import { reviewSchema } from './review.ts';
+import { allFieldsOf, hasHistory } from '../../../../data/models/stored-forms.ts';
 
 /** Budget bytes for each character of a schema file. The generated API is some twenty times as long. */
 const bytesPerChar = 20;
+
+function dependsOnHistory(schema: CompiledSchema | undefined): boolean {
+  const { storedNames, removedFields, models = [] } = schema ?? {};
+  return (
+    (storedNames ?? removedFields) !== undefined ||
+    models.some(({ shape }) => allFieldsOf(shape).some(hasHistory))
+  );
+}
 
 /** `baseSchema` returns the API without any tenant's models, which `info.schema` may have. */
 export function pushMutations(
@@ -44,9 +54,9 @@ export function pushMutations(
         dryRun,
         force,
         review(previous) {
-          const hasRenames = (previous?.storedNames ?? compiled.storedNames) !== undefined;
+          const isDependent = [previous, compiled].some(dependsOnHistory);
           const isSame = isSameJson(previous, published?.compiled);
-          if (hasRenames && !isSame)
+          if (isDependent && !isSame)
             throw new StoreError(
               'CONFLICT',
               'Another push changed the schema meanwhile. Push again.',

@@ -7,6 +7,8 @@ import {
   isMembers,
 } from '../../../../data/models/validation/misfit.ts';
 import type { RecordCheck } from '../../../../data/service/records/stored-data.ts';
+import { readingOf } from '../../../../data/models/stored-forms.ts';
+import { declaredTypeAt } from '../../../../data/models/declared-members.ts';
 
 const hint =
   'Update or delete these records first. To add a required field, give it a @default, or add it as optional and fill it in. Add @immutable, @createdBy or @createdAt only after it is filled in.';
@@ -15,7 +17,8 @@ const hint =
 export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType<RecordCheck> {
   const { fields } = shape;
   const misfit = findObjectMisfit(shape, { fields, path: '' }, onlyFields(shape, fields, value));
-  if (misfit) return { message: `${textOf(describeMisfit(misfit))}.`, hint };
+  if (misfit)
+    return { message: `${textOf(describeMisfit(misfit))}.`, hint: hintFor(shape, misfit.path) };
   const [failed] = findFieldErrors(shape, value);
   if (!failed) return undefined;
   if (fields.some(({ name, isSearchable }) => isSearchable && name === failed.path))
@@ -27,6 +30,14 @@ export function findStoredMisfit(shape: RecordShape, value: unknown): ReturnType
     message: `field "${failed.path}" fails its @check or its bounds: ${failed.message}`,
     hint: 'Update or delete these records first, or relax the limit.',
   };
+}
+
+/** The records can be updated only with values that the old type accepts. */
+function hintFor(shape: RecordShape, path: string): string {
+  const type = declaredTypeAt(shape, path.match(/\w+/g) ?? []);
+  if (type && readingOf(type) === 'date')
+    return 'A Date has no time of day. First update these records to midnight in UTC, such as "2026-01-31T00:00:00Z". To keep the times, add a Date field with another name.';
+  return `${hint} If the old type allows no value that fits, add a field with another name, and copy the values to it.`;
 }
 
 function onlyFields(shape: RecordShape, fields: readonly Field[], value: unknown): unknown {

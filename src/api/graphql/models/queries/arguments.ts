@@ -15,6 +15,8 @@ import { decodeLeaf, Misfit } from '../../../query-runner/decode-values.ts';
 import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './fields.ts';
 import { checkFilterSize, checkFoldedSize, isObject, queryLimits } from './filter-size.ts';
 import { apiShapeOf, memberName } from '../../../../data/models/aliases.ts';
+import { conversionOf, toStoredLeaf } from '../../../../data/models/stored-forms.ts';
+import { convert } from '../../../../base/json/conversions.ts';
 
 export interface FilterScope {
   readonly models: ReadonlyMap<string, Model>;
@@ -224,7 +226,11 @@ function toOperand({ shape }: Model, { type }: Field, value: unknown, at: string
   const exact = exactScalarOf(type);
   const stored = (exact && parseExactValue(exact, plain)) ?? plain;
   try {
-    return decodeLeaf(shape, namedTypeOf(type), stored) as Scalar;
+    return decodeLeaf(
+      shape,
+      namedTypeOf(type),
+      toStoredLeaf(type, convert(conversionOf(type), stored)),
+    ) as Scalar;
   } catch (error) {
     // The message quotes the value, which an extension may have taken from a hidden record.
     throw error instanceof Misfit ? invalid(at, error.requirement) : error;

@@ -3,6 +3,8 @@ import type { Conditions } from '../../../../replication/indexing/selection.ts';
 import type { Field, Model, ModelIndex } from '../../../../data/models/model.ts';
 import type { Filter, Query, Scalar } from '../../../../data/queries/query.ts';
 import { allOf, onField } from './arguments.ts';
+import { convert } from '../../../../base/json/conversions.ts';
+import { conversionOf } from '../../../../data/models/stored-forms.ts';
 
 /** Returns the query with the same results, in the same order, as these conditions on an index. */
 export function indexQuery(model: Model, index: ModelIndex, conditions: Conditions): Query {
@@ -19,13 +21,18 @@ export function indexQuery(model: Model, index: ModelIndex, conditions: Conditio
     );
   const fixed = fields
     .slice(0, values.length)
-    .map((field, at) => equalTo(field, values[at] ?? null));
+    .map((field, at) => equalTo(field, toOperand(field, values[at] ?? null)));
   const free = fields.slice(values.length);
   return {
     model: model.name,
     filter: allOf([...fixed, ...(free[0] ? boundsOn(free[0], conditions) : [])]),
     order: free.map((field) => ({ ...onField(field), direction: 'ASC' })),
   };
+}
+
+/** A subscription's arguments can be from before a change of the field's type. */
+function toOperand<Value>({ type }: Field, value: Value): Value {
+  return convert(conversionOf(type), value) as Value;
 }
 
 function equalTo(field: Field, value: Scalar | null): Filter {
@@ -41,7 +48,7 @@ function boundsOn(field: Field, { from, to, prefix }: Conditions): readonly Filt
   const bound = (kind: 'gte' | 'lt', text: string): Filter => ({
     kind,
     ...on,
-    value: JSON.parse(text) as string | number,
+    value: toOperand(field, JSON.parse(text) as string | number),
   });
   const filters: Filter[] = [];
   // `false` only excludes missing values, which every bound of a filter does.

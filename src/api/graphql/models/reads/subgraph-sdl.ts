@@ -22,6 +22,8 @@ import { typedApi } from '../typed-api.ts';
 const link =
   'extend schema @link(url: "https://specs.apollo.dev/federation/v2.3", import: ["@key", "@shareable"])';
 
+export const subgraphPrefix = 'Quorate';
+
 /** The composition library adds these itself. */
 const federationNames = new Set(['_Any', '_Entity', '_Service', '_entities', '_service']);
 

@@ -5,6 +5,7 @@ import { isDecimalType } from '../../../../data/models/exact-scalars.ts';
 import type { Field, FieldType, RecordShape } from '../../../../data/models/model.ts';
 import { memberOf, type Members } from '../../../../data/models/validation/misfit.ts';
 import { stringifyLeaf } from '../../../../base/json/raw.ts';
+import { creationDefault, toStoredLeaf } from '../../../../data/models/stored-forms.ts';
 
 /** Returns the JSON text of a new record, with its defaults. The same input always gives the same text. */
 export function encodeRecord(shape: RecordShape, input: Members): string {
@@ -39,13 +40,17 @@ function editsOf(shape: RecordShape, { name, type, merge }: Field, value: unknow
   const { increment, add, remove } = value as RelativeInput;
   if (merge === 'counter') return [{ kind: 'increment', path, value: String(increment) }];
   const edits = (kind: Edit['kind'], items: RelativeInput['add']): Edit[] =>
-    toElements(type, items ?? []).map((item) => ({ kind, path, value: stringifyLeaf(item) }));
+    toElements(type, items ?? []).map((item) => ({
+      kind,
+      path,
+      value: stringifyLeaf(toStoredLeaf(type, item)),
+    }));
   return [...edits('remove', remove), ...edits('add', add)];
 }
 
 function encodeMember(shape: RecordShape, field: Field, input: Members): string | undefined {
   const value = memberOf(input, field.name);
-  if (value === undefined) return field.defaultValue;
+  if (value === undefined) return creationDefault(field);
   const isSet = field.merge === 'set' && Array.isArray(value);
   return encodeValue(
     shape,
@@ -65,7 +70,7 @@ function encodeValue(shape: RecordShape, type: FieldType, value: unknown): strin
     const items = (value as unknown[]).map((item) => encodeValue(shape, type.item, item));
     return `[${items.join(',')}]`;
   }
-  if (type.kind !== 'object') return stringifyLeaf(value);
+  if (type.kind !== 'object') return stringifyLeaf(toStoredLeaf(type, value));
   // Every member is written, so that of two concurrent objects the later one wins whole instead of mixing.
   const members = (shape.objects[type.name] ?? []).map(
     (field) => [field.name, encodeMember(shape, field, value as Members) ?? 'null'] as const,

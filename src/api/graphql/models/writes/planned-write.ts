@@ -9,6 +9,9 @@ import { encodeEdits, encodeRecord } from './encode-input.ts';
 import { canonicalInput, timeOfKey, unexpectedIdError, type GenerateId } from './record-id.ts';
 import { toStoredInput } from './renamed-input.ts';
 import { namedRecord } from '../../../../data/service/records/upsert.ts';
+import { allFieldsOf, toStoredForm } from '../../../../data/models/stored-forms.ts';
+import { apiShapeOf, mapFields } from '../../../../data/models/aliases.ts';
+import { memoize } from '../../../../base/runtime/memoize.ts';
 
 /** A generated root field of `Mutation`. */
 export interface TypedMutation {
@@ -31,6 +34,31 @@ export interface MutationArguments {
  * fingerprint. Throws BAD_USER_INPUT.
  */
 export function planWrite(
+  mutation: TypedMutation,
+  args: MutationArguments,
+  generateId: GenerateId,
+): TransactionWrite {
+  const write = translate(mutation, args, generateId);
+  const model = withFirstDefaults(mutation.model);
+  if (!model || !write.record) return write;
+  const first = translate({ ...mutation, model }, args, () => write.key);
+  const identity =
+    first.kind === 'put'
+      ? { value: first.value }
+      : first.kind === 'update'
+        ? { edits: first.changes }
+        : {};
+  return { ...write, record: { ...write.record, identity } };
+}
+
+/** Returns null if no push has changed a default of the model. */
+const withFirstDefaults = memoize((model: Model): Model | null => {
+  if (!allFieldsOf(model.shape).some(({ newDefault }) => newDefault)) return null;
+  const shape = mapFields(model.shape, (all) => all.map(({ newDefault: _new, ...field }) => field));
+  return { ...model, shape };
+});
+
+function translate(
   { model, action }: TypedMutation,
   args: MutationArguments,
   generateId: GenerateId,
@@ -74,7 +102,9 @@ function planCreation(
   const isKeyHashed = !shape.isGenerated && expectedId !== undefined;
   // A client hashes the names that it sends, also if it queued the creation before a rename.
   const hashed =
-    shape.isGenerated || isKeyHashed ? canonicalInput({ ...given, id: undefined }) : '';
+    shape.isGenerated || isKeyHashed
+      ? toStoredForm(apiShapeOf(model), canonicalInput({ ...given, id: undefined }))
+      : '';
   const key =
     id === undefined ? generateId({ input: hashed, value, expectedId }) : checkKey(id, 'input.id');
   const keyTimeMs = timeOfKey(orUndefined(args.idempotencyKey));
