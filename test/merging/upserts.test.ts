@@ -43,12 +43,16 @@ function editsOf({ action, number, choice }) {
   if (action === 'delete') return undefined;
   const title = edit('set', '/title', `title ${choice % 3}`);
   if (action === 'update')
-    return [[title], [edit('set', '/point/x', number)], [edit('remove', '/labels', choice >> 3)]][choice % 3];
+    return [[title], [edit('set', '/point/x', number)], [edit('remove', '/labels', choice >> 3)]][
+      choice % 3
+    ];
   return [
     title,
     ...(choice & 1 ? [edit('set', '/color', `color ${number}`)] : []),
     ...(choice & 2 ? [edit('set', '/point', { x: number, y: number })] : []),
-    ...(choice & 4 ? [edit('add', '/labels', number), edit('increment', '/votes', 4 ** number)] : []),
+    ...(choice & 4
+      ? [edit('add', '/labels', number), edit('increment', '/votes', 4 ** number)]
+      : []),
   ];
 }
 
@@ -59,7 +63,9 @@ function mint(cell, write, { actor, nowUs }, spoil) {
   const request = { shape, keyspaceShape: shape, key, edits, nowMs: nowUs, renews: true };
   const author = { isUser: true, sub: 'ada' };
   const upsert = action === 'upsert' ? prepareUpsert({ ...request, author }) : undefined;
-  const schema = spoil(recordSchema({ ref: { keyspace: 'Mark', key }, shape, action, edits, upsert }));
+  const schema = spoil(
+    recordSchema({ ref: { keyspace: 'Mark', key }, shape, action, edits, upsert }),
+  );
   const change = {
     ...{ writeId: id, value: null, seen: seenNothing, retryable: { id, fingerprint: '' } },
     merging: { edits: edits ?? 'PUT', schema, maxValueBytes: 1e6, keyspace: 'Mark' },
@@ -80,7 +86,8 @@ function play(history, spoil) {
     if (does === 'hear') replicas[at] = merge(replicas[at], states[choice] ?? replicas[choice % 3]);
     else {
       const number = writes.length;
-      if (does !== 'retry') writes.push({ action: does, number, choice, id: `retryable-${number}` });
+      if (does !== 'retry')
+        writes.push({ action: does, number, choice, id: `retryable-${number}` });
       const write = writes[does === 'retry' ? number - 1 - (choice % 4) : number];
       const where = { actor: 'abc'[at], nowUs: 1_000_000 + index * 10 + at * 25 };
       const next = write && !cell.outcomes?.has(write.id) && mint(cell, write, where, spoil);
@@ -97,7 +104,8 @@ function play(history, spoil) {
 function seenBy(attempts, matches, isTransitive) {
   const seen = new Set(attempts.flatMap(({ write, saw }) => (matches(write) ? [...saw] : [])));
   for (const earlier of isTransitive ? seen : [])
-    for (const { write, saw } of attempts) if (write === earlier) for (const one of saw) seen.add(one);
+    for (const { write, saw } of attempts)
+      if (write === earlier) for (const one of saw) seen.add(one);
   return seen;
 }
 
@@ -111,7 +119,10 @@ function problemsOf({ cell, attempts: all }) {
   if (versions.length === 0) return standing.length > 0 ? ['the record is lost'] : [];
   const { color, labels = [], votes = 0 } = JSON.parse(versions[0]);
   const count = ({ number }) => Math.floor(votes / 4 ** number) % 4;
-  const removes = (label) => ({ action, choice }) => action === 'update' && choice % 3 === 2 && choice >> 3 === label;
+  const removes =
+    (label) =>
+    ({ action, choice }) =>
+      action === 'update' && choice % 3 === 2 && choice >> 3 === label;
   const isRemoved = (write) => seenBy(attempts, removes(write.number), false).has(write);
   const relative = standing.filter(({ choice }) => choice & 4);
   return Object.entries({
@@ -119,7 +130,9 @@ function problemsOf({ cell, attempts: all }) {
     'a deletion is lost': upserts.every((write) => deleted.has(write)),
     'a value is lost': standing.some(({ choice }) => choice & 1) && !color?.startsWith('color'),
     'an increment is miscounted': relative.some((write) => count(write) !== 1),
-    'a label is wrong': relative.some((write) => labels.includes(write.number) === isRemoved(write)),
+    'a label is wrong': relative.some(
+      (write) => labels.includes(write.number) === isRemoved(write),
+    ),
   }).flatMap(([problem, isFound]) => (isFound ? `${problem}: ${versions[0]}` : []));
 }
 
@@ -135,8 +148,48 @@ test('upserts, updates, deletions and their retries merge into a valid record th
 });
 
 test.each([
-  ['an upsert keeps the old root', 'the record is lost', (schema) => ({ ...schema, upsert: schema.upsert && { ...schema.upsert, renews: false } })],
-  ['an edit writes part of an object', 'the record is invalid', (schema) => ({ ...schema, renewable: { ...schema.renewable, objects: [] } })],
+  [
+    'an upsert keeps the old root',
+    'the record is lost',
+    (schema) => ({ ...schema, upsert: schema.upsert && { ...schema.upsert, renews: false } }),
+  ],
+  [
+    'an edit writes part of an object',
+    'the record is invalid',
+    (schema) => ({ ...schema, renewable: { ...schema.renewable, objects: [] } }),
+  ],
 ])('the checker notices if %s', (_, problem, spoil) => {
   expect(findProblems(spoil)).toContain(problem);
+});
+
+test('concurrent creations get the earliest time, which is no conflict', () => {
+  const history = [0, 1].map((at) => ({ does: 'upsert', at, choice: 0 }));
+  const [first, second, merged] = play(history, (schema) => schema).map(({ cell }) =>
+    mergedRecord(cell, 0).map(({ value }) => JSON.parse(value).createdAt),
+  );
+  expect(second).not.toEqual(first);
+  expect(merged).toEqual(first);
+});
+
+test("a record that reuses a chosen ID stays valid if its predecessor's deletion undoes a retry", () => {
+  const history = [
+    ['upsert', 0],
+    ['hear', 1],
+    ['delete', 1],
+    ['upsert', 1],
+    ['update', 0],
+    ['retry', 1],
+    ['delete', 0],
+  ].map(([does, at]) => ({ does, at, choice: 0 }));
+  const misfitWith = (changes) => {
+    const chosen = (schema) => ({
+      ...schema,
+      renewable: undefined,
+      startsRecord: true,
+      ...changes,
+    });
+    return findRecordMisfit(shape, mergedRecord(play(history, chosen).at(-1).cell, 0)[0].value)
+      ?.path;
+  };
+  expect([misfitWith({}), misfitWith({ isRequired: undefined })]).toEqual([undefined, 'title']);
 });

@@ -372,6 +372,14 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     isInBackup: true,
   },
   {
+    name: '@generated(from:)',
+    level: 12,
+    enable:
+      'pushSchema(sdl: "type Note @model { id: ID! @generated(from: \\"text\\") text: ID! @immutable }") { applied }',
+    proof: [[put('key: "a", value: { text: "b" }', 'Note'), 'BAD_USER_INPUT']],
+    isInBackup: true,
+  },
+  {
     name: '@searchable',
     level: 12,
     enable: 'pushSchema(sdl: "type Note @model { id: ID! text: String @searchable }") { applied }',

@@ -10,6 +10,8 @@ export interface Generation {
   readonly startedAtUs?: number;
   /** Set if the record can outlive a deletion: the paths that it needs to be valid. See merging/renewal. */
   readonly required?: readonly string[];
+  /** The paths at which the earliest of concurrent times wins. Set only with `required`. */
+  readonly earliest?: readonly string[];
 }
 
 /** The paths that one write left without a value, as fingerprints. See merging/removals. */

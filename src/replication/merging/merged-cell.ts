@@ -11,6 +11,7 @@ import { listNodes, textOf, viewOf } from './view.ts';
 import { resultOf } from '../../base/runtime/pauses.ts';
 import { filterInSteps } from '../../base/runtime/steps.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
+import { withEarliestTimes } from './renewal.ts';
 
 /**
  * Returns the concurrent versions of a key, newest first. Both attempts of a duplicated write are included, because
@@ -29,7 +30,7 @@ export function* documentOf(
   versions: readonly Sibling[],
   { outcomes }: Pick<Cell, 'outcomes'> = {},
 ): Steps<MergingDocument> {
-  const joined = yield* joinAttempts(versions, outcomes);
+  const joined = yield* withEarliestTimes(yield* joinAttempts(versions, outcomes), versions);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
   const isFormer = formerPartTest(versions);
   if (restartedAtUs === 0 && !isFormer) return joined;

@@ -1,10 +1,11 @@
 /** Keeps a record valid if an upsert outlives its deletion. See "Upserts" in docs/internals/data-model.md. */
+import type { Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
-import type { MergingDocument } from './document.ts';
+import type { MergingDocument, Part, PartOf } from './document.ts';
 import { applyEdits, type Edit } from './edit.ts';
 import type { EditContext } from './editor.ts';
 import { textOf, viewOf } from './view.ts';
-import { filterInSteps } from '../../base/runtime/steps.ts';
+import { filterInSteps, mapInSteps } from '../../base/runtime/steps.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
 
 /** Attributes the root object to this write, so that only a deletion that has seen the write removes it. */
@@ -30,4 +31,22 @@ export function* withWholeObjects(
       edits.push({ kind: 'set', path, value: yield* textOf(node) });
   }
   return edits.length > 0 ? yield* applyEdits(document, edits, by) : document;
+}
+
+/** Gives concurrent creations the time of the earliest. Each keeps its leaf, because a deletion may remove the others. */
+export function* withEarliestTimes(
+  document: MergingDocument,
+  versions: readonly Sibling[],
+): Steps<MergingDocument> {
+  if (versions.length < 2) return document;
+  let { parts } = document;
+  for (const path of new Set(versions.flatMap((version) => version.parts?.earliest ?? []))) {
+    const isTime = (part: Part): part is PartOf<'leaf'> => part.at === path && part.kind === 'leaf';
+    const [text = ''] = parts
+      .filter(isTime)
+      .map((part) => part.text)
+      .sort();
+    parts = yield* mapInSteps(parts, (part) => (isTime(part) ? { ...part, text } : part));
+  }
+  return { ...document, parts };
 }

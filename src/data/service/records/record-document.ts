@@ -12,7 +12,8 @@ import {
   invalidFieldsError,
   type FieldError,
 } from '../../models/validation/field-errors.ts';
-import { mustBeStored,
+import {
+  mustBeStored,
   describeMisfit,
   findMemberMisfit,
   isMembers,
@@ -70,6 +71,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
 }
 
 const renewablePathsOf = memoize(({ fields }: RecordShape) => ({
+  earliest: fields.flatMap(({ name, setTo }) => (setTo === 'createdAt' ? `/${name}` : [])),
   objects: fields.flatMap(({ name, type }) => (type.kind === 'object' ? `/${name}` : [])),
 }));
 

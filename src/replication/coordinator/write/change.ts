@@ -24,8 +24,13 @@ export interface DocumentSchema {
   readonly deletesRecord?: boolean;
   /** If true, the write creates a record that has nothing to do with a former one under its ID. */
   readonly startsRecord?: boolean;
-  /** Set if all records under one ID are the same record, which an upsert can renew. It has the paths of typed objects. */
-  readonly renewable?: { readonly objects: readonly string[] };
+  /** Set if all records under one ID are the same record, which an upsert can renew. */
+  readonly renewable?: {
+    /** The paths of embedded objects. */
+    readonly objects: readonly string[];
+    /** The paths of the time of creation. */
+    readonly earliest: readonly string[];
+  };
   /** Returns whether the object that contains this path must have it. */
   readonly isRequired?: (path: string) => boolean;
   /** Set if the edits depend on the document. With `renews`, they write its root again. */

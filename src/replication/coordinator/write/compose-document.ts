@@ -36,7 +36,8 @@ import {
 } from '../../merging/merged-cell.ts';
 import { checkMergeable } from '../../merging/merge-limits.ts';
 import { checkPathChars } from '../../merging/path-checks.ts';
-import { pathsIn,
+import {
+  pathsIn,
   createPlain,
   editPlain,
   encodePlain,
@@ -221,7 +222,9 @@ export function plainVersion(
   if (!plain) return undefined;
   const previous = current?.value ?? null;
   merging.schema?.checkBefore(previous, isRetry(by));
-  const generation = generationAfter(versions, merging, current ? undefined : mint.dot, () => pathsIn(plain));
+  const generation = generationAfter(versions, merging, current ? undefined : mint.dot, () =>
+    pathsIn(plain),
+  );
   const next = encodePlain(plain, mint.dot, generation);
   checkMergeable(next, versions, merging);
   finish(checkDocument(merging, { parts: [], previous, value: next.value }));
@@ -294,7 +297,7 @@ export function* versionFromParts(
     versions,
     merging,
     isEmpty && (value !== null || schema?.upsert) ? mint.dot : undefined,
-() => after.parts.map(({ at }) => at),
+    () => after.parts.map(({ at }) => at),
   );
   const next = yield* encodeDocument(after, mint.dot, {
     ...generation,
@@ -333,14 +336,21 @@ function generationAfter(
   paths: () => readonly string[],
 ): ReturnType<typeof nextGeneration> | undefined {
   if (!schema) return undefined;
-  const { fixedFields = [], startsRecord = false } = schema;
+  const { fixedFields = [], startsRecord = false, renewable } = schema;
+  if (renewable) {
+    const { earliest } = renewable;
+    return { ...requiredAmong(paths(), schema), ...(earliest.length > 0 && { earliest }) };
+  }
   const isReuse = versions.length > 0 || mayBeUsed === true;
   const isNew = startsRecord && versions.length > 0;
   const creation = created && isReuse ? { dot: created, isNew } : undefined;
-  const generation = schema.renewable ? {} : nextGeneration(versions, { fixedFields, created: creation });
-  if (!schema.isRequired || !(schema.renewable ?? generation.created)) return generation;
-  const required = [...new Set(paths())].filter(schema.isRequired).sort();
-  return required.length > 0 ? { ...generation, required } : generation;
+  const generation = nextGeneration(versions, { fixedFields, created: creation });
+  return generation.created ? { ...generation, ...requiredAmong(paths(), schema) } : generation;
+}
+
+function requiredAmong(paths: readonly string[], { isRequired }: DocumentSchema) {
+  const required = [...new Set(paths.filter((path) => isRequired?.(path)))].sort();
+  return required.length > 0 ? { required } : {};
 }
 
 interface Step extends Pick<MergingChange, 'edits' | 'basis'>, Pick<Change, 'value'> {
