@@ -3,6 +3,7 @@ import { assembleStore } from '../../src/app/assembly/store.ts';
 import { derive } from '../../src/api/graphql/derived/derive.ts';
 import { createEngine } from '../../src/api/graphql/engine.ts';
 import { followParts, planParts } from '../../src/api/graphql/parts/follow.ts';
+import { StoreError } from '../../src/base/errors.ts';
 import { rootSource } from '../../src/base/json/source.ts';
 import { stringifyResult } from '../../src/base/json/raw.ts';
 import { parseExact } from '../../src/base/json/exact-values.ts';
@@ -35,7 +36,33 @@ const clock = {
 const entryFields = `__typename id key current { __typename revision exists value inConflict context updatedAt expiresAt
   siblings { __typename value dot writtenAt } }`;
 
-const modelOf = (mutation) => /\b(?:create|update|delete)([A-Z]\w*)\(/.exec(mutation)[1];
+const modelOf = (mutation) => /\b(?:create|update|delete|upsert)([A-Z]\w*)\(/.exec(mutation)[1];
+
+/** `of` can fail a record of a batch as INVALID, with the outcome NONE, or with UNKNOWN after it has been written. */
+function addBatchFaults(store) {
+  const faults = { of: undefined };
+  const write = store.write.bind(store);
+  store.write = async (call, request) => {
+    if (request.kind !== 'putMany' || !faults.of) return write(call, request);
+    const outcomes = new Map(request.items.map(({ key }) => [key, faults.of(key)]));
+    const items = request.items.filter(
+      ({ key }) => !['NONE', 'INVALID'].includes(outcomes.get(key)),
+    );
+    const written = await write(call, { ...request, items });
+    const results = [...outcomes].map(([key, outcome]) => {
+      const code = {
+        NONE: 'QUORUM_UNAVAILABLE',
+        UNKNOWN: 'WRITE_UNCERTAIN',
+        INVALID: 'BAD_USER_INPUT',
+      }[outcome];
+      return outcome
+        ? { key, cause: new StoreError(code, code) }
+        : written.results.find((one) => one.key === key);
+    });
+    return { ...written, results };
+  };
+  return faults;
+}
 
 /** Runs the real schema and store over in-memory replicas. Only the change feed is faked, as a single log of states. */
 export function createFakeGateway() {
@@ -50,6 +77,7 @@ export function createFakeGateway() {
     timeouts: { requestMs: 2_000, mintMs: 500 },
   });
   const { store } = assembled;
+  const faults = addBatchFaults(store);
   const budget = new GatewayBudget(defaultBudgetLimits, new WorkQueue({ clock }));
   const services = {
     ...shared,
@@ -103,9 +131,12 @@ export function createFakeGateway() {
     if (query.startsWith('mutation') && key !== undefined && !plain.errors)
       publish({ tenant, keyspace, entry: await entry(tenant, keyspace, key) });
     if (models && query.startsWith('mutation'))
-      for (const { __typename = '', id } of Object.values(plain.data ?? {}))
-        if (id !== undefined)
-          await publishRecord(tenant, __typename.replace(/Payload$/, '') || modelOf(query), id);
+      for (const payload of Object.values(plain.data ?? {}))
+        for (const { id, error } of payload.quorate_outcomes ?? [payload]) {
+          const model = payload.__typename?.replace(/(Batch)?Payload$/, '');
+          if (id && error?.outcome !== 'NONE')
+            await publishRecord(tenant, model ?? modelOf(query), id, error);
+        }
     return plain;
   }
 
@@ -147,7 +178,7 @@ export function createFakeGateway() {
   }
 
   /** Appends a record's state to the feed. It is null after a deletion. */
-  async function publishRecord(tenant, name, id) {
+  async function publishRecord(tenant, name, id, error?) {
     const model = catalogs.get(tenant).find((one) => one.name === name);
     const select = (fields) =>
       fields.map(({ name: field, type }) => {
@@ -156,7 +187,10 @@ export function createFakeGateway() {
       });
     const fields = `__typename id ${select(model.shape.fields)} _meta { __typename revision }`;
     const query = `query ($id: ID!) { record: ${model.names.one}(id: $id) { ${fields} } }`;
-    publish({ tenant, model, id, record: (await run(tenant, query, { id })).record });
+    const { record } = await run(tenant, query, { id });
+    const last = error && log.findLast((one) => one.model === model && one.id === id);
+    if (JSON.stringify(last?.record) !== JSON.stringify(record))
+      publish({ tenant, model, id, record });
   }
 
   async function run(tenant, query, variables = {}) {
@@ -176,5 +210,5 @@ export function createFakeGateway() {
     for (const follower of [...followers]) follower();
   }
 
-  return { execute, follow, run, push, catalogs, entry, publish, log, followers };
+  return { execute, follow, run, push, catalogs, entry, publish, log, followers, faults };
 }

@@ -234,6 +234,38 @@ const generated = {
   },
 };
 
+/** Writes only with upserts and batches, some of whose records fail for a while. */
+const batches = {
+  ...models,
+  async createWorld() {
+    const world = await models.createWorld();
+    let written = 0;
+    world.gateway.faults.of = () =>
+      [false, 'NONE', false, false, 'UNKNOWN', false, false][written++ % 7];
+    return world;
+  },
+  editor(world, client) {
+    const send = async (text, variables) => (await world.mutate(client, text, variables)) === 'OK';
+    const writes = [
+      (id, input) => send(mutations.upsert, { id, input }),
+      (id, input) => send(mutations.createMany, { inputs: [input, { id, ...input }] }),
+      (id, input) => send(mutations.updateMany, { ids: [id, 'b'], input }),
+      (id, input) =>
+        send(
+          'mutation ($id: ID!, $input: UpdateTaskInput!) { updateTasks(where: { id: { in: [$id, "c"] } }, input: $input) { count } }',
+          { id, input },
+        ),
+    ];
+    return {
+      close: ignore,
+      write: (id, input) => writes[input.due % writes.length](id, input),
+      remove: (id) => send(mutations.removeMany, { ids: [id, 'h'] }),
+      vote: () =>
+        send(mutations.updateMany, { ids: ['g', 'tally'], input: { votes: { increment: 1 } } }),
+    };
+  },
+};
+
 const viewArbitrary = fc.record({
   size: fc.integer({ min: 1, max: 4 }),
   isBackward: fc.boolean(),
@@ -283,7 +315,7 @@ class Run {
       code:
         this.isStalled &&
         /^mutation/.test(query) &&
-        variables.id === 'tally' &&
+        (variables.id ?? variables.ids?.[1]) === 'tally' &&
         'QUORUM_UNAVAILABLE',
       requestMs: Math.random() * 100,
       responseMs: Math.random() * 400,
@@ -429,6 +461,17 @@ const controls = {
     failure: /BAD_USER_INPUT/,
     apply: () => jest.spyOn(Bindings.prototype, 'addKey').mockReturnValue(undefined),
   },
+  'a record of a batch is not retried': {
+    only: 'batches',
+    steps: 'lag lag+3000 vote',
+    failure: /"lost"/,
+    apply() {
+      const { transmit } = Queue.prototype;
+      jest.spyOn(Queue.prototype, 'transmit').mockImplementation(function (...args) {
+        return transmit.apply(this, args).catch(() => () => ({ data: { updateTasks: null } }));
+      });
+    },
+  },
   'a count is not read again': {
     only: 'models',
     query: { hasSummary: true },
@@ -458,7 +501,7 @@ const controls = {
   },
 };
 
-describe.each(Object.entries({ keys, models, generated }))('%s', (name, source) => {
+describe.each(Object.entries({ keys, models, generated, batches }))('%s', (name, source) => {
   test('once settled, live queries equal fresh ones, and accepted edits are stored or reported', async () => {
     const views = fc.tuple(viewArbitrary, viewArbitrary, viewArbitrary);
     const steps = fc.array(stepArbitrary, { minLength: 5, maxLength: 25, size: 'max' });
@@ -470,7 +513,7 @@ describe.each(Object.entries({ keys, models, generated }))('%s', (name, source) 
   }, 600_000);
 
   const own = Object.entries(controls).filter(([, { only }]) =>
-    only ? only === name : name !== 'generated',
+    only ? only === name : name === 'keys' || name === 'models',
   );
   test.each(own)(
     'control: the model fails when %s',

@@ -39,6 +39,12 @@ export const mutations = {
   create: 'mutation Create($input: CreateTaskInput!) { createTask(input: $input) { id } }',
   update:
     'mutation Update($id: ID!, $input: UpdateTaskInput!) { updateTask(id: $id, input: $input) { id } }',
+  upsert:
+    'mutation ($id: ID!, $input: UpsertTaskInput!) { upsertTask(id: $id, input: $input) { id } }',
+  createMany: 'mutation ($inputs: [CreateTaskInput!]!) { createTasks(inputs: $inputs) { count } }',
+  updateMany:
+    'mutation ($ids: [ID!], $input: UpdateTaskInput!) { updateTasks(ids: $ids, input: $input) { results { error { code } } } }',
+  removeMany: 'mutation ($ids: [ID!]) { deleteTasks(ids: $ids) { count } }',
   remove: 'mutation ($id: ID!) { deleteTask(id: $id) { id } }',
 };
 

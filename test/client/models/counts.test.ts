@@ -91,6 +91,18 @@ describe('under random delays, outages and reloads', () => {
     };
     const update = (input) => () =>
       void world.mutate(client, mutations.update, { id: pick(ids), input });
+    const send = (mutation, variables) => () => void world.mutate(client, mutation, variables);
+    const everydayWrites = (step) => {
+      const input = { projectId: pick([...'pq']), due: pick([1, 35, 70]) };
+      const some = [pick(ids), pick(ids)];
+      return [
+        send(mutations.upsert, { id: pick([...some, `u${step}`]), input }),
+        send(mutations.createMany, { inputs: [input, input] }),
+        send(mutations.updateMany, { ids: some, input }),
+        send(mutations.removeMany, { ids: some }),
+      ];
+    };
+    gateway.faults.of = () => pick([false, false, false, false, 'NONE', 'UNKNOWN']);
     reload();
     for (let step = 0; step < 25; step++) {
       network.socketDelayMs = delay();
@@ -100,6 +112,7 @@ describe('under random delays, outages and reloads', () => {
         update({ projectId: pick([...'pq']) }),
         () => void create(client, (ids = [...ids, `n${step}`]).at(-1)),
         () => void world.mutate(client, mutations.remove, { id: pick(ids) }),
+        ...(tamper ? [] : everydayWrites(step)),
         pick([
           reload,
           () => network.cut(),

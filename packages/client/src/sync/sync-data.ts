@@ -98,8 +98,15 @@ export class SyncData<Value> {
 
   /** Takes in a record's value, unless a newer one is known. */
   accept(record: RecordState<Value>, value: Value, origin: Origin): void {
-    const merged = record.value ? this.#type.merge(record.value, value) : value;
-    record.accept(merged, this.#type.revisionOf(value), this.#evidenceOf(record, origin));
+    const evidence = this.#evidenceOf(record, origin);
+    const revision = this.#type.revisionOf(value);
+    // A rule can hide a field without a new revision. A response from before that gap must not bring it back.
+    const accessAt = Math.min(record.confirmedAt, Math.max(evidence.gapAt, evidence.followedAt));
+    const isOvertaken = revision === record.revision && origin.startedAt < accessAt;
+    const known = record.value;
+    const merged =
+      known && (isOvertaken ? this.#type.merge(value, known) : this.#type.merge(known, value));
+    record.accept(merged ?? value, revision, evidence);
     this.#onEvidence(record, origin);
   }
 

@@ -18,26 +18,30 @@ import {
 import { memoize } from '../../../base/runtime/memoize.ts';
 import { apiShapeOf } from '../../../data/models/aliases.ts';
 import { namedTypeOf } from '../../../data/models/field-types.ts';
-import type { CompiledSchema, Field, Model } from '../../../data/models/model.ts';
+import type { Field, Model } from '../../../data/models/model.ts';
 import { besideRecord, freeName, typeNameOf, typesOf } from '../../../data/models/names.ts';
 import { rootFieldsOf } from '../documents/selected-fields.ts';
 import { fragmentsOf } from '../execution/compiled-document.ts';
 import { summaryFields } from '../models/queries/fields.ts';
+import { writeNamesOf } from '../models/writes/write-names.ts';
 import type { TenantSchema } from '../tenant-schemas/tenant-schema.ts';
 import { optionalMeta, type MetaByType } from './members.ts';
 import type { Step } from './step.ts';
 
 const roles = ['meta', 'connection', 'edge', 'payload', 'event'] as const;
 
+const errorFields = 'code message field fields { path message } retryable outcome retryAfterMs';
+
 /** The meaning of a generated type. */
 interface Scope {
-  readonly role: 'record' | (typeof roles)[number];
+  readonly role: 'record' | 'batch' | (typeof roles)[number];
   readonly model: Model;
 }
 
-const scopesOf = memoize(({ models }: CompiledSchema) => {
+const scopesOf = memoize(({ compiled, base }: TenantSchema['served']) => {
   const scopes = new Map<string | undefined, Scope>();
-  for (const model of models) {
+  for (const [model, { batchPayload, result }] of writeNamesOf(compiled, base)) {
+    scopes.set(batchPayload, { role: 'batch', model }).set(result, { role: 'payload', model });
     const types = typesOf(model);
     scopes.set(typeNameOf(model), { role: 'record', model });
     for (const role of roles) scopes.set(types[role], { role, model });
@@ -48,7 +52,7 @@ const scopesOf = memoize(({ models }: CompiledSchema) => {
 export const withWholeRecords: Step = (operation, { records, meta = new Map<string, []>() }) => {
   if (!records) return operation;
   const { document: source, models } = operation;
-  const scopes = scopesOf(models.served.compiled);
+  const scopes = scopesOf(models.served);
   const key = `records ${[...meta].filter(([type]) => scopes.has(type)).join(' ')}`;
   const document = models.derive(source, key, () => new Extender(source, models, meta).extend());
   models.measureAs(document, source);
@@ -79,7 +83,7 @@ class Extender {
   }
 
   extend(): DocumentNode {
-    const scopes = scopesOf(this.#models.served.compiled);
+    const scopes = scopesOf(this.#models.served);
     const types = new TypeInfo(this.#models.schema);
     const leave = (node: FieldNode): FieldNode | undefined => {
       const parent = scopes.get(types.getParentType()?.name);
@@ -114,6 +118,11 @@ class Extender {
         return `${this.#fields('cursor')} ${alwaysSelects(node, ['node']) ? '' : this.#holder(model, 'node')}`;
       case 'payload':
         return `${this.#fields(...identity.map((name) => besideRecord(model, name)))} ${this.#holder(model)}`;
+      case 'batch': {
+        const names = ['index', 'id', 'error'].map((one) => `${one}: ${besideRecord(model, one)}`);
+        const results = `${this.#fields('results')} { ${this.#additionsTo(node, { role: 'payload', model })} }`;
+        return `${results} quorate_outcomes: results { ${names.join()} { ${errorFields} } }`;
+      }
       case 'event': {
         const { changed, left } = typesOf(model);
         return `... on ${changed} { ${this.#holder(model)} } ... on ${left} { ${this.#fields(...identity)} }`;

@@ -119,15 +119,17 @@ export function joinResponses(
   const data = { ...membersOf(last.data) };
   for (const { key, node, fields } of writtenFields(request)) {
     if (!isBatch(node)) continue;
-    const rows: { payload: Values; at: number; isWritten: boolean }[] = [];
+    const rows: { payload: Values; at: number; id: unknown; isWritten: boolean }[] = [];
     for (const payload of [membersOf(earlier.data)[key], data[key]].map(membersOf))
-      for (const [at, { index, error }] of outcomeRowsOf(payload).entries())
-        if (!rows[index]?.isWritten) rows[index] = { payload, at, isWritten: !error };
+      for (const [at, { index, id, error }] of outcomeRowsOf(payload).entries())
+        if (!rows[index]?.isWritten) rows[index] = { payload, at, id, isWritten: !error };
     const joined = { ...membersOf(data[key]) };
     for (const list of named(fields, 'results'))
       joined[list.key] = rows.flatMap(({ payload, at }) => membersOf(payload[list.key])[at]);
-    for (const count of named(fields, 'count'))
-      joined[count.key] = rows.filter(({ isWritten }) => isWritten).length;
+    const written = rows.filter(({ isWritten }) => isWritten).map(({ id }) => id);
+    for (const count of named(fields, 'count')) joined[count.key] = new Set(written).size;
+    for (const count of named(fields, 'errorCount'))
+      joined[count.key] = rows.length - written.length;
     data[key] = joined;
   }
   return { ...last, data };
@@ -136,9 +138,12 @@ export function joinResponses(
 /** Adds the refusals that the application's document does not select to the response's errors. */
 export function withUnseenRefusals(request: Request, response: Response): Response {
   const unseen = writtenFields(request).flatMap(({ key, fields }) => {
-    const isSelected = named(fields, 'results').some(
-      (list) => list.key !== outcomesKey && list.fields.some(({ name }) => /^error_?$/.test(name)),
-    );
+    const isSelected =
+      named(fields, 'errorCount').length > 0 ||
+      named(fields, 'results').some(
+        (list) =>
+          list.key !== outcomesKey && list.fields.some(({ name }) => /^error_?$/.test(name)),
+      );
     return isSelected
       ? []
       : rowsOf(key, membersOf(response.data)[key]).flatMap(({ error }) => error ?? []);

@@ -109,7 +109,7 @@ export function isQueueable(catalog: ModelCatalog, request: Request): boolean {
 const generatedName = /^(create|update|delete|upsert)([A-Z].*)$/;
 const payloadFields = ['__typename', 'id', 'revision', 'writeId', 'receipt', 'session'];
 const writeArguments = ['id', 'input', 'expectedId', 'context', 'ttlSeconds'];
-const batchFields = ['__typename', 'count', 'results', 'receipt', 'session'];
+const batchFields = ['__typename', 'count', 'errorCount', 'results', 'receipt', 'session'];
 const batchArguments = ['inputs', 'ids', 'where', 'input', 'expectedIds', 'atMost', 'ttlSeconds'];
 const requestArguments = ['consistency', 'idempotencyKey', 'session', 'timeoutMs'];
 
@@ -226,8 +226,10 @@ function planRecord(args: Values, plan: FieldPlan): Target {
 function planBatch(args: Values, plan: FieldPlan): Target[] {
   if (args['where']) return [];
   const input = rounded(args['input']);
+  const ids = itemsOf(args['ids']).map((id) => idOf(id, plan).id);
+  // A gateway writes a repeated ID once.
   if (plan.kind !== 'create')
-    return itemsOf(args['ids']).map((id) => ({ id: idOf(id, plan).id, input }));
+    return ids.map((id, at) => ({ id, input: ids.indexOf(id) < at ? {} : input }));
   const given = itemsOf(args['expectedIds']);
   const records = itemsOf(args['inputs']).map((one, at) => ({
     ...idOf(membersOf(one)['id'] ?? given[at], { ...plan, seed: `${plan.seed}.${at}` }),

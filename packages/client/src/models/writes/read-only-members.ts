@@ -35,7 +35,13 @@ export function withoutReadOnlyMembers(known: Known, request: Request): Values {
     const input = node.arguments?.find((argument) => argument.name.value === 'input')?.value;
     if (!root || root.kind === 'create' || root.isBatch || input?.kind !== Kind.VARIABLE) continue;
     const copy = membersOf(args['input']);
-    const names = changedMembers(known, root, String(args['id'] ?? copy['id']), copy);
+    const isCopy = ['__typename', 'id'].some(
+      (one) => one in membersOf(request.variables[input.name.value]),
+    );
+    const record = { model: root.model, id: String(args['id'] ?? copy['id']), copy };
+    const names = changedMembers(known, root.kind, record).filter(
+      (one) => !isCopy || !mayBeHidden(known, record, one),
+    );
     needed.set(input.name.value, [...(needed.get(input.name.value) ?? []), ...names]);
   }
   for (const [variable, names] of needed) {
@@ -46,11 +52,18 @@ export function withoutReadOnlyMembers(known: Known, request: Request): Values {
   return variables;
 }
 
+/** A copy's null may stand for a hidden value, which the update must leave alone. */
+function mayBeHidden(known: Known, record: Copy, name: string): boolean {
+  const field = record.model.shape.fields.find((other) => other.name === name);
+  return (
+    field?.isPrivate === true && record.copy[name] === null && isUnchanged(known, record, name)
+  );
+}
+
 function changedMembers(
   known: Known,
-  { model, kind }: RootField,
-  id: string,
-  input: Values,
+  kind: RootField['kind'],
+  { model, id, copy: input }: Copy,
 ): string[] {
   return Object.keys(input).filter((name) => {
     const field = model.shape.fields.find((other) => other.name === name);
