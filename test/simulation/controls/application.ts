@@ -19,6 +19,7 @@ import type { Defects } from './defects.ts';
 import { onOldReplicas } from './feeds.ts';
 import { withOverrides } from './stores.ts';
 import { finish } from '../../../src/base/runtime/time-slices.ts';
+import { defaultColor } from '../checkers/application/marks.ts';
 
 /** Replaces methods of the store below the access rules, which lookups and cascades use too. */
 function overriding(methods: (store: Store, world: World) => Partial<Store>): () => Defects {
@@ -94,6 +95,28 @@ const writingMovesBack = overriding((store, world) => ({
         .then(writeBack)
         .catch(() => undefined);
     return store.delete(caller, args, options, scope);
+  },
+}));
+
+/** Stores the default only if there is no record, which is harmless without a race. */
+const upsertingDefaults = overriding((store) => ({
+  async update(caller, args, options, scope) {
+    const { record, changes } = args;
+    if (record?.action !== 'upsert' || changes.some(({ path }) => path === '/color'))
+      return store.update(caller, args, options, scope);
+    const { entry } = await store.get(caller, args, { level: 'QUORUM' });
+    const color = { kind: 'set', path: '/color', value: JSON.stringify(defaultColor) };
+    const all = entry.live.length > 0 ? changes : [...changes, color];
+    return store.update(caller, { ...args, changes: all }, options, scope);
+  },
+}));
+
+const repeatingBatches = overriding((store) => ({
+  putMany(caller, args, options, scope) {
+    const items = args.items.map((item) =>
+      item.changes ? { ...item, idempotencyKey: undefined } : item,
+    );
+    return store.putMany(caller, { ...args, items }, options, scope);
   },
 }));
 
@@ -253,6 +276,16 @@ export const applicationControls: readonly Control[] = [
     ...{ scenario, violation: /in the list by parent .* is missing, although/ },
     script: listOfOnlyChild,
     defects: shorteningLists,
+  },
+  {
+    name: 'an upsert writes a default',
+    ...{ scenario, violation: /a default has replaced upsert/ },
+    defects: upsertingDefaults,
+  },
+  {
+    name: 'the retry of a batch changes its records again',
+    ...{ scenario, violation: /miscounts update/ },
+    defects: repeatingBatches,
   },
   {
     name: 'a scan ignores the change log',

@@ -275,20 +275,18 @@ test.each([
   }),
 );
 
-test('renaming a field keeps the IDs', () =>
-  withGateways(async ({ here }) => {
-    const save = async (name) =>
-      (
-        await here.run(
-          `mutation { upsertMark(input: { userId: "ada", ${name}: "t", title: "a" }) { id } }`,
-        )
-      ).id;
-    await here.push(mark());
-    const id = await save('topic');
-    await here.push(
-      mark()
-        .replaceAll('topic', 'subject')
-        .replace('@immutable', '@immutable @renamed(from: "topic")'),
-    );
-    expect([await save('subject'), await save('topic')]).toEqual([id, id]);
-  }));
+test('renaming a field keeps the IDs', () => {
+  const renamed = mark()
+    .replaceAll('topic', 'subject')
+    .replace('@immutable', '@immutable @renamed(from: "topic")');
+  return withModels(renamed, async (models) => {
+    const id = derivedId(compile(mark()).models[0].shape, '{"userId":"ada","topic":"t"}');
+    for (const name of ['subject', 'topic'])
+      expect(await upsert(models, `${name}: "t", title: "a"`)).toMatchObject({ id });
+    for (const input of ['', 'subject: null'])
+      expect((await upsert(models, `${input} title: "a"`)).error.extensions).toMatchObject({
+        code: 'BAD_USER_INPUT',
+        field: 'subject',
+      });
+  });
+});

@@ -5,6 +5,7 @@ import { checkPages } from './pages.ts';
 import { checkSecrecy } from './secrecy.ts';
 import { checkValidity, checkVisibility } from './values.ts';
 import { checkTallies } from './tallies.ts';
+import { checkMarks } from './marks.ts';
 
 /** The checkers that the simulator and the soak test both run, by the promise that each one checks. */
 export const applicationCheckers: Readonly<Record<string, (model: Model) => readonly string[]>> = {
@@ -14,6 +15,7 @@ export const applicationCheckers: Readonly<Record<string, (model: Model) => read
   'nothing hidden is shown': checkSecrecy,
   'open pages stay live': checkPages,
   'queries take each match once': checkTallies,
+  'a derived ID has one record, with every acknowledged write': checkMarks,
 };
 
 export function checkApplication(history: ApplicationHistory): readonly string[] {

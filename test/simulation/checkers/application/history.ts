@@ -33,10 +33,20 @@ export interface Subject {
   readonly views: View[];
 }
 
+/** Everything that was done under one derived ID. */
+export interface Mark {
+  readonly owner: string;
+  readonly topic: number;
+  /** The IDs that responses have given it. */
+  readonly ids: Set<string>;
+  readonly writes: Write[];
+  readonly views: View[];
+}
+
 /** One write, with all its attempts. They have the same arguments and idempotency key. */
 export interface Write {
   readonly number: number;
-  readonly action: 'create' | 'update' | 'delete' | 'import';
+  readonly action: 'create' | 'update' | 'upsert' | 'delete' | 'import';
   readonly user: string;
   /** The whole record for a creation or an import, and the typed input for an update. */
   readonly input: Fields;
@@ -87,6 +97,7 @@ export interface ApplicationHistory {
   readonly audits: Audit[];
   readonly pages: Page[];
   readonly tallies: Tally[];
+  readonly marks: Mark[];
   /** Descriptions of records that a gateway reported as invalid, or that no client created. */
   readonly misfits: string[];
   /** The time from which every gateway has known that a field is removed, by the field's name. */
@@ -113,6 +124,7 @@ export function newHistory(options: { hasRegions: boolean }): ApplicationHistory
       audits: [],
       pages: [],
       tallies: [],
+      marks: [],
       misfits: [],
       removedFields: new Map(),
     },

@@ -33,7 +33,7 @@ export class Application {
   readonly history: ApplicationHistory;
   readonly client: Client;
   /** The writes that a fault has interrupted. */
-  #outbox: Submission[] = [];
+  #outbox: Pick<Submission, 'attempt'>[] = [];
   #isPushing = false;
 
   constructor(driver: Driver, random: Random, options: ApplicationOptions) {
@@ -72,7 +72,7 @@ export class Application {
   }
 
   /** Attempts a write once. It enters the outbox if a fault interrupts it, or if the client pretends so. */
-  async submit(submission: Submission): Promise<void> {
+  async submit(submission: Pick<Submission, 'attempt'>): Promise<void> {
     const isDone = await submission.attempt();
     if (!isDone || this.chance(0.1)) this.#outbox.push(submission);
   }
@@ -86,7 +86,7 @@ export class Application {
 
   /** Retries the whole outbox at once, in any order and at any gateway. Some writes are sent twice, and some given up. */
   async retryAll(): Promise<void> {
-    const retry = async (submission: Submission): Promise<void> => {
+    const retry = async (submission: Pick<Submission, 'attempt'>): Promise<void> => {
       await this.think(60);
       const [isDone] = await Promise.all([
         submission.attempt(),

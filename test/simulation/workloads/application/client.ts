@@ -71,7 +71,7 @@ export class Client {
 
   /** Stores a whole record under its ID, whether or not that exists. */
   import(level: LevelName, subject: Subject, value: Fields): Submission {
-    const write = this.#begin(subject, { action: 'import', user: server, input: value });
+    const write = this.begin(subject, { action: 'import', user: server, input: value });
     const item = { key: subject.id, value, overwrite: true, idempotencyKey: keyOf(write) };
     const variables = { model: subject.model, items: [item], level };
     const attempt = async (gateway = this.#anyGateway()) => {
@@ -80,8 +80,8 @@ export class Client {
       const { data, errors } = await this.send(request);
       const { receipt, error } = data?.result?.results[0] ?? {};
       const itemError = error && { message: error.message, extensions: error };
-      if (itemError) this.#classify(request, itemError);
-      return this.#settle(write, receipt?.level, itemError ?? errors?.[0]);
+      if (itemError) this.classify(request, itemError);
+      return this.settle(write, receipt?.level, itemError ?? errors?.[0]);
     };
     return { subject, write, attempt };
   }
@@ -121,7 +121,7 @@ export class Client {
     const request = { user, gateway, ...requestFor(targetOf(subject)) };
     const start = this.driver.tick();
     return this.driver.subscribe(request, ({ data, errors = [] }) => {
-      for (const error of errors) this.#classify(request, error);
+      for (const error of errors) this.classify(request, error);
       // An event can be late, so it promises no more than a read at ONE.
       const view = { user, level: 'ONE', via, start, end: this.driver.tick() } as const;
       const records = data?.result ? recordsIn(data.result).filter(Boolean) : [];
@@ -149,7 +149,7 @@ export class Client {
   async send(request: Omit<Request, 'gateway'> & { gateway?: number }): Promise<Response> {
     const addressed = { ...request, gateway: request.gateway ?? this.#anyGateway() };
     const response = await this.driver.send(addressed);
-    for (const error of response.errors ?? []) this.#classify(addressed, error);
+    for (const error of response.errors ?? []) this.classify(addressed, error);
     return response;
   }
 
@@ -159,7 +159,7 @@ export class Client {
     action: 'create' | 'update' | 'delete',
     input: Fields,
   ): Submission {
-    const write = this.#begin(subject, { action, user, input });
+    const write = this.begin(subject, { action, user, input });
     const document = mutation(action, subject.model);
     const variables = { id: subject.id, input, key: keyOf(write), level };
     const attempt = async (gateway?: number) => {
@@ -170,25 +170,25 @@ export class Client {
       // The response to a retry can show the record as the first attempt left it.
       const view = { user, level: 'ONE', via: `result of ${action} ${write.number}` } as const;
       if (record) this.observe(record, { ...view, start: write.start, end: this.driver.tick() });
-      return this.#settle(write, receipt?.level, errors?.[0]);
+      return this.settle(write, receipt?.level, errors?.[0]);
     };
     return { subject, write, attempt };
   }
 
-  #begin(subject: Subject, facts: Pick<Write, 'action' | 'user' | 'input'>): Write {
+  begin(subject: Pick<Subject, 'writes'>, facts: Pick<Write, 'action' | 'user' | 'input'>): Write {
     const { driver } = this;
     const write = { ...facts, number: driver.newId(), start: driver.tick(), possibleAttempts: 0 };
     subject.writes.push(write);
     return write;
   }
 
-  #settle(write: Write, level: LevelName | undefined, error: ResponseError | undefined): boolean {
+  settle(write: Write, level: LevelName | undefined, error: ResponseError | undefined): boolean {
     if (level) write.acknowledged ??= { level, end: this.driver.tick() };
     else if (error?.extensions.outcome === 'NONE') write.possibleAttempts -= 1;
     return level !== undefined || !faultCodes.includes(error?.extensions.code ?? '');
   }
 
-  #classify({ user, document, variables }: Request, { message, extensions }: ResponseError): void {
+  classify({ user, document, variables }: Request, { message, extensions }: ResponseError): void {
     const { code } = extensions;
     if (faultCodes.includes(code) || refusals.includes(code)) return;
     const request = `${rootFieldOf(document)} by ${user} with ${JSON.stringify(variables)}`;

@@ -22,6 +22,7 @@ import { SimulatedDriver, tenant } from './simulated-driver.ts';
 import { Team } from './team.ts';
 import { trapsOf } from './traps.ts';
 import { Cards } from './cards.ts';
+import { Marks, readMarks } from './marks.ts';
 
 /** Longer than a model with `@generated` IDs keeps a tombstone. */
 const skipMs = 32 * 86_400_000;
@@ -56,7 +57,7 @@ export const application: Scenario = {
   name: 'application',
   guarantee: 'a typed application loses and leaks nothing',
   checker:
-    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once',
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record',
   setting: {
     weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
     requestMs: 600,
@@ -85,6 +86,11 @@ export const application: Scenario = {
     const idle = [
       ...activityOf(app.history),
       ['purges', purged],
+      [
+        'writes of marks',
+        app.history.marks.flatMap(({ writes }) => writes).filter((write) => write.acknowledged)
+          .length,
+      ],
       ['queries of cards', app.history.tallies.length],
     ].filter(([, count]) => count === 0);
     return [...checkApplication(app.history), ...idle.map(([name]) => `too few ${name}`)];
@@ -101,7 +107,7 @@ export async function setup(world: World, { isScaled = false } = {}): Promise<vo
   app.history.mayLoseDisks = losesDisks;
   await app.insistOnPush('first');
   const [{ assembled }] = world.gateways;
-  for (const name of [...modelNames, 'Card'])
+  for (const name of [...modelNames, 'Card', 'Mark'])
     world.keyspaces.push(await assembled.directory.reload(tenant, name));
   const team = new Team(app);
   await team.fill(2);
@@ -143,6 +149,7 @@ export async function secondPhase(
   // About one seed in 500 draws no retry.
   if (activityOf(app.history).get('repeated writes') === 0) await repeatWrite(next);
   await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
+  while (!(await readMarks(app, app.history.marks, 'ALL'))) await world.sleep(700);
   world.problems.push(...(await closePage()));
 }
 
@@ -159,7 +166,11 @@ async function withFaults(world: World, activities: readonly Promise<unknown>[])
   const nemesis = new Nemesis(world, faults, new AntiEntropy(world));
   world.startFaults();
   void nemesis.run();
-  await Promise.all([...activities, runs.get(world)!.cards.work(cardRounds)]);
+  await Promise.all([
+    ...activities,
+    runs.get(world)!.cards.work(cardRounds),
+    new Marks(applicationOf(world)).work(),
+  ]);
   nemesis.stop();
   world.stopFaults();
 }

@@ -1,5 +1,6 @@
 import type { RegionCopies } from '../../../../src/replication/placement/regions.ts';
 import type { ModelName } from '../../checkers/application/history.ts';
+import { defaultColor } from '../../checkers/application/marks.ts';
 
 export interface SchemaOptions {
   readonly minimumWriteLevel: 'ONE' | 'QUORUM';
@@ -47,7 +48,7 @@ function memberRules(boardOf: (record: string) => string): string {
 /**
  * A board has tasks, which have comments, and pins, which outlive it. A record's owner can always use it, at any level.
  * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
- * Cards stand alone; see `cards.ts`.
+ * Cards and marks stand alone; see `cards.ts` and `marks.ts`.
  */
 export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const { minimumWriteLevel, regions, draftField, isScaled } = options;
@@ -95,5 +96,15 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
       bit: Int! @immutable
       column: Int!
       rank: Int!
+    }
+    type Mark ${model(partitioner(stage !== 'withRank'))} @allow(to: [CREATE], when: "has(auth.sub)") {
+      id: ID! @generated(from: ["ownerId", "topic"])
+      ownerId: ID! @createdBy
+      topic: Int! @immutable
+      createdAt: DateTime! @createdAt
+      title: String!
+      color: String! @default(value: "${defaultColor}")
+      labels: [String!]! @set
+      votes: Int! @counter
     }`;
 }
