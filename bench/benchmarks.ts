@@ -18,6 +18,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: 'How long a backup pauses writes',
     options: '[KEYS (10000)] [ROUNDS (5)]',
   },
+  'everyday-writes': {
+    summary: 'Upserts beside updates, createXs beside putMany, and lists with a hidden field',
+    options: `[--only rates,regions] ${partOptions}`,
+  },
   flood: {
     summary: 'The longest tick and the largest heap of a small gateway during bursts',
     options: '',
@@ -74,7 +78,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
 const overview = `Usage: npm run bench -- [NAME] [options]
 
 ${Object.entries(benchmarks)
-  .map(([name, { summary }]) => `  ${name.padEnd(14)}${summary}`)
+  .map(([name, { summary }]) => `  ${name.padEnd(17)}${summary}`)
   .join('\n')}
 
 Run "npm run bench -- NAME --help" for a benchmark's options.`;

@@ -1,11 +1,11 @@
 import type { Running } from '../harness/contender.ts';
-import { measure, type Sample } from '../harness/measure.ts';
+import { measure, type MeasureOptions, type Sample } from '../harness/measure.ts';
 import type { Operation } from '../harness/operations.ts';
 import { median } from '../harness/table.ts';
 import { valueBytes, type Options } from '../harness/options.ts';
 
 /** One row of a comparison. */
-export interface Case {
+export interface Case extends Pick<MeasureOptions, 'run'> {
   readonly name: string;
   readonly operation: Operation;
   readonly running: Running;
@@ -32,7 +32,7 @@ export async function compare(all: readonly Case[], options: Options): Promise<v
 }
 
 async function runRound(item: Case, round: number, options: Options): Promise<Sample> {
-  const { name, operation, running, keys } = item;
+  const { name, operation, running, keys, run } = item;
   const { seconds, directory } = options;
   const workload = {
     name: operation,
@@ -44,7 +44,7 @@ async function runRound(item: Case, round: number, options: Options): Promise<Sa
     const sample = await measure(
       running,
       { contender: name, workload, round },
-      { connections, seconds, seed: 1, keys, directory },
+      { connections, seconds, seed: 1, keys, directory, run },
     );
     const mark = round === 0 ? 'warm' : `${round}/${options.rounds}`;
     console.error(

@@ -12,7 +12,7 @@ const users = 100;
 const records = 2_000;
 /** Keeps a document under the limit of 1,000 tokens. */
 const updatesPerRequest = 40;
-const roundTripMs = 80;
+export const roundTripMs = 80;
 
 /** Both models let only the owner write. A `Task`'s owner cannot change, so its rule needs no consensus. */
 const sdl = `
@@ -158,7 +158,7 @@ async function timeWrite(
 }
 
 /** A write that took less than a round trip cannot have waited for a far replica. */
-function summarize(samples: readonly Timed[]): object {
+export function summarize(samples: readonly Timed[]): object {
   const latencies = samples.map(({ ms }) => ms);
   return {
     'median ms': Number(median(latencies).toFixed(1)),

@@ -70,9 +70,8 @@ function adapted(given: Operation): Operation {
 }
 
 function explained(result: ExecutionResult, operation: Operation): ExecutionResult {
-  const { models = [] } = operation.models?.served.compiled ?? {};
   if (!result.errors || !hasInvalidVariables(result)) return result;
-  return { ...result, errors: withInputErrors(result.errors, operation, models) };
+  return { ...result, errors: withInputErrors(result.errors, operation, operation.models?.served) };
 }
 
 function hasInvalidVariables(result: Started): boolean {

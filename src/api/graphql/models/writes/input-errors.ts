@@ -8,6 +8,7 @@ import {
   valueFromASTUntyped,
   type ValueNode,
 } from 'graphql';
+import { memoize } from '../../../../base/runtime/memoize.ts';
 import { apiShapeOf } from '../../../../data/models/aliases.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import { rootFields } from '../../../../data/models/names.ts';
@@ -21,6 +22,17 @@ import { canAccessKeyspace } from '../../../../security/tenancy/keyspace-pattern
 import { rootFieldsOf } from '../../documents/selected-fields.ts';
 import type { Operation } from '../../execution/runner.ts';
 import { invalidVariableField } from '../../variable-errors.ts';
+import type { ServedApi } from '../endpoints/served-api.ts';
+import { writeNamesOf } from './write-names.ts';
+
+const modelsByField = memoize(
+  ({ compiled, base }: ServedApi) =>
+    new Map(
+      [...writeNamesOf(compiled, base)].flatMap(([model, names]) =>
+        Object.values({ ...rootFields(model), ...names }).map((name) => [name, model] as const),
+      ),
+    ),
+);
 
 /** Patterns take time, and these checks run without a pause. */
 const maxInputs = 4;
@@ -28,17 +40,19 @@ const maxInputs = 4;
 export function withInputErrors(
   errors: readonly GraphQLError[],
   { document, operationName, variables, context }: Operation,
-  models: readonly Model[],
+  served: ServedApi | undefined,
 ): readonly GraphQLError[] {
   const operation = getOperationAST(document, operationName);
-  if (operation?.operation !== OperationTypeNode.MUTATION) return errors;
+  if (!served || operation?.operation !== OperationTypeNode.MUTATION) return errors;
   const inputs = rootFieldsOf(document, operation).flatMap((field) => {
-    const node = field.arguments?.find(({ name }) => name.value === 'input')?.value;
-    const model =
-      node && models.find((one) => Object.values(rootFields(one)).includes(field.name.value));
-    return model ? { model, node, mayBeSkipped: Boolean(field.directives?.length) } : [];
+    const argument = field.arguments?.find(({ name }) => /^inputs?$/.test(name.value));
+    const model = modelsByField(served).get(field.name.value);
+    if (!argument || !model) return [];
+    // No field has this name, so it marks the paths that start with a position.
+    const root = argument.name.value === 'inputs' ? '#' : '';
+    return { model, node: argument.value, root, mayBeSkipped: Boolean(field.directives?.length) };
   });
-  const paths = new Map(inputs.flatMap(({ node }) => variablePaths(node, '')));
+  const paths = new Map(inputs.flatMap(({ node, root }) => variablePaths(node, root)));
   const blamed = new Set<string | undefined>();
   const placed = errors.map((error) => {
     const [node] = error.nodes ?? [];
@@ -47,14 +61,25 @@ export function withInputErrors(
     const field = invalidVariableField(error, path);
     blamed.add(field?.path);
     if (!path || !field) return error;
-    const fields = [{ ...field, message: field.message.slice(0, 500).toWellFormed() }];
+    const [start = '', index] = /^#(?:\[(\d+)\])?\.?/.exec(field.path) ?? [];
+    const fields = [
+      {
+        path: field.path.slice(start.length) || 'inputs',
+        message: field.message.slice(0, 500).toWellFormed(),
+      },
+    ];
     return new GraphQLError(error.message, {
       nodes: node ?? null,
-      extensions: { ...error.extensions, code: 'BAD_USER_INPUT', fields },
+      extensions: {
+        ...error.extensions,
+        code: 'BAD_USER_INPUT',
+        fields,
+        ...(index && { index: Number(index) }),
+      },
     });
   });
-  for (const { model, node, mayBeSkipped } of inputs.slice(0, maxInputs)) {
-    if (mayBeSkipped || !canAccessKeyspace(context.principal, model.name)) continue;
+  for (const { model, node, root, mayBeSkipped } of inputs.slice(0, maxInputs)) {
+    if (root || mayBeSkipped || !canAccessKeyspace(context.principal, model.name)) continue;
     const failed = failedChecks(model, valueFromASTUntyped(node, variables)).filter(
       ({ path }) => !blamed.has(path),
     );
