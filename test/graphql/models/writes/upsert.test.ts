@@ -102,6 +102,36 @@ describe.each([
     }));
 });
 
+test('a transaction applies its upserts together, and once', () =>
+  withModels(
+    mark({ model: '(minimumWriteLevel: LINEARIZABLE)', more: 'n: Int! @counter(max: 2)' }),
+    async ({ run }) => {
+      const field = (by, at) =>
+        `m${at}: upsertMark(input: { topic: "${at}", title: "a", n: { increment: ${by} } }) { id }`;
+      const codes = [];
+      for (const amounts of [
+        [1, 3],
+        [1, 2],
+        [1, 2],
+        [1, 1],
+        [1, 0],
+      ])
+        codes.push(
+          (
+            await run(
+              `mutation @transaction(idempotencyKey: "${amounts}") { ${amounts.map(field)} }`,
+              { as: ada },
+            )
+          ).code,
+        );
+      expect(codes).toEqual(['BAD_USER_INPUT', undefined, undefined, 'BAD_USER_INPUT', undefined]);
+      expect((await run('{ marks { nodes { n } } }')).data.marks.nodes).toEqual([
+        { n: 2 },
+        { n: 2 },
+      ]);
+    },
+  ));
+
 test('an upsert cannot change an immutable field', () =>
   withModels(mark({ id: '' }), async (models) => {
     const args = 'id: "m",';

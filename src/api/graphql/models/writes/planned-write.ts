@@ -7,7 +7,7 @@ import type { TransactionWrite } from '../../../../data/service/store.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { encodeEdits, encodeRecord } from './encode-input.ts';
 import { canonicalInput, timeOfKey, unexpectedIdError, type GenerateId } from './record-id.ts';
-import { toStoredInput } from './renamed-input.ts';
+import { toStoredInput, withInputNames } from './renamed-input.ts';
 import { namedRecord } from '../../../../data/service/records/upsert.ts';
 import { allFieldsOf, toStoredForm } from '../../../../data/models/stored-forms.ts';
 import { apiShapeOf, mapFields } from '../../../../data/models/aliases.ts';
@@ -38,7 +38,13 @@ export function planWrite(
   args: MutationArguments,
   generateId: GenerateId,
 ): TransactionWrite {
-  const write = translate(mutation, args, generateId);
+  const write = translate(mutation, args, (creation) => {
+    try {
+      return generateId(creation);
+    } catch (error) {
+      throw withInputNames(error, mutation.model, args.input);
+    }
+  });
   const model = withFirstDefaults(mutation.model);
   if (!model || !write.record) return write;
   const first = translate({ ...mutation, model }, args, () => write.key);
