@@ -30,10 +30,10 @@ function idsIn(value: unknown): readonly string[] {
   return [value].flat().filter((id) => typeof id === 'string');
 }
 
-/** `author` is the value of `@createdBy` in a new record. */
+/** The options say what a new record gets in the fields that the write does not name. */
 export function writtenReferences(
   content: RecordContent,
-  author: string | undefined,
+  { author, storesDefaults }: { author: string | undefined; storesDefaults: boolean },
 ): readonly WrittenReference[] {
   const { shape, value } = content;
   const edits: readonly Edit[] | undefined =
@@ -41,9 +41,11 @@ export function writtenReferences(
   if (!edits) return [];
   return (shape.references ?? []).flatMap((reference) => {
     const { field } = reference;
-    const isAuthor = shape.fields.some(({ name, setTo }) => name === field && setTo);
+    const { setTo, newDefault } = shape.fields.find(({ name }) => name === field) ?? {};
+    const isAuthor = setTo === 'createdBy';
     const defaults = referencedIds(shape, field, '{}');
     let initial = isAuthor ? idsIn(author) : defaults;
+    if (storesDefaults && newDefault) initial = idsIn(JSON.parse(newDefault));
     let named: (readonly string[])[] = [];
     for (const { kind, path, value: text } of edits) {
       const [name = field, inner] = namesIn(path);

@@ -1,5 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { usesModelSafeguards } from '../../../src/data/metadata/keyspaces/settings-fence.ts';
+import { writtenReferences } from '../../../src/data/models/references.ts';
 import { geographyOf } from '../../simulation/workloads/regions/geography.ts';
 import { admin, compile, user, withModels } from './support.ts';
 
@@ -49,6 +50,7 @@ const edit = (change, keyspace = 'Task') =>
   `update(keyspace: "${keyspace}", key: "t", changes: [{ ${change} }])`;
 const anywhere = [
   'createTask(input: { ownerId: "?" })',
+  'upsertTask(id: "upserted", input: { ownerId: "?", title: null, helperIds: null, afterId: null })',
   'createTask(input: { id: "chosen", helperIds: ["ada", "?"] })',
   'updateTask(id: "t", input: { ownerId: "?" })',
   'put(keyspace: "Task", key: "put", value: { ownerId: "?" }, overwrite: true)',
@@ -153,6 +155,49 @@ test('a writer cannot test the references of a record that it may not read', () 
     expect(await send(edit('set: { path: "/ownerId", value: "ada" }'), ada)).toBe('ownerId');
   }));
 
+test('nor those in a field that it may not read', () =>
+  withTasks(
+    schema().replace('ownerId: ID', `$& @allow(to: [READ], when: "auth.sub == 'ben'")`),
+    async ({ send, put }) => {
+      await put('Task', 't', { ownerId: 'ada' });
+      await send('deletePerson(id: "ada")');
+      const guess = 'updateTask(id: "t", input: { ownerId: "ada" })';
+      expect([await send(guess, ada), await send(guess, user('ben'))]).toEqual(['ownerId', 'OK']);
+    },
+  ));
+
+test('a renamed reference to a renamed model is reported by its current name', () => {
+  const sdl = schema()
+    .replaceAll('Person', 'Member')
+    .replace('type Member', '$& @renamed(from: "Person")')
+    .replaceAll('ownerId', 'leadId')
+    .replace('leadId: ID', '$& @renamed(from: "ownerId")');
+  return withTasks(sdl, async ({ send }) => {
+    const create = (id) => send(`createTask(input: { leadId: "${id}" })`);
+    expect([await create('ada'), await create('x')]).toEqual(['OK', 'leadId']);
+  });
+});
+
+test('a typed batch reports by position, and its retry outlives a parent', () =>
+  withTasks(schema(), async ({ run, send }) => {
+    const refused = async (field) => {
+      const { data } = await run(`mutation { all: ${field} { results { error { field } } } }`, {
+        as: ada,
+      });
+      return data.all.results.map(({ error }) => error && error.field);
+    };
+    const inputs = '{ id: "a", afterId: "b" }, { ownerId: "x" }, { id: "b", ownerId: "ada" }';
+    const create = `createTasks(inputs: [${inputs}], idempotencyKey: "k")`;
+    expect(await refused(create)).toEqual([null, 'ownerId', null]);
+    await send('deletePerson(id: "ada")');
+    expect(await refused('updateTasks(ids: ["a", "b"], input: { ownerId: "ada" })')).toEqual([
+      'ownerId',
+      null,
+    ]);
+    await send('deleteTasks(ids: ["a", "b"])');
+    expect(await refused(create)).toEqual([null, 'ownerId', null]);
+  }));
+
 const notes = `
   type Note @model ${open} {
     id: ID! text: String
@@ -162,11 +207,20 @@ const notes = `
   }
 `;
 
+test('after a change of its default, a reference is checked for the one that it gets', () => {
+  const { shape } = compile(schema(undefined, notes)).models.at(-1);
+  shape.fields.find(({ name }) => name === 'taskId').newDefault = '"backlog"';
+  const idsFor = (storesDefaults) =>
+    writtenReferences({ shape, value: null, edits: [] }, { storesDefaults }).map(({ id }) => id);
+  expect([idsFor(true), idsFor(false)]).toEqual([['backlog'], ['inbox']]);
+});
+
 test('authors, defaults and sets are checked', () =>
   withTasks(schema(undefined, notes), async ({ send }) => {
     const ben = user('ben');
     const steps = [
       [ben, 'createNote(input: {})', 'authorId,taskId'],
+      [ben, 'upsertNote(id: "t", input: { text: "x" })', 'authorId,taskId'],
       [ben, 'put(keyspace: "Note", key: "t", value: {})', 'authorId,taskId'],
       [ada, 'createNote(input: { id: "t", taskId: null })', 'OK'],
       [ben, 'put(keyspace: "Note", key: "t", value: { taskId: "t" }, overwrite: true)', 'OK'],
@@ -174,6 +228,7 @@ test('authors, defaults and sets are checked', () =>
       [ben, edit('unset: { path: "/taskId" }', 'Note'), 'taskId'],
       [ben, 'updateNote(id: "t", input: { readerIds: { add: ["ben", "ada"] } })', 'readerIds'],
       [ben, 'updateNote(id: "t", input: { readerIds: { add: ["ada"], remove: ["ben"] } })', 'OK'],
+      [ben, 'upsertNote(id: "t", input: { text: "y" })', 'OK'],
       [admin, 'createNote(input: { authorId: "ben", taskId: "t" })', 'authorId'],
     ];
     for (const [as, field, outcome] of steps)

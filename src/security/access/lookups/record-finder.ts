@@ -20,7 +20,7 @@ interface FinderOptions<Found> {
   readonly times: RequestTimes;
   /** True if the write needs no other region. */
   readonly staysLocal: boolean;
-  /** Returns the part of a record to keep. */
+  /** Returns the part of a record to keep. It runs again if it lacked a lookup. */
   readonly select: (entry: Entry, request: UserRequest) => Found;
 }
 
@@ -77,8 +77,13 @@ export class RecordFinder<Found> {
           this.#failedLevels.add(level);
         });
       if (!result) continue;
-      for (const entry of await visibleAmong(request, result.entries))
-        found.set(entry.key, select(entry, request));
+      const existing = result.entries.filter(({ live }) => live.length > 0);
+      await request.checkEach(existing, (entry) => {
+        const isVisible = caller.role !== 'USER' || request.allows('READ', entry);
+        if (isVisible) found.set(entry.key, select(entry, request));
+        else found.delete(entry.key);
+        return isVisible;
+      });
       if (level === 'ALL') return;
     }
   }
@@ -99,11 +104,4 @@ export class RecordFinder<Found> {
 
 function isOutOfReach(error: unknown): boolean {
   return error instanceof StoreError && ['QUORUM_UNAVAILABLE', 'READ_TIMEOUT'].includes(error.code);
-}
-
-async function visibleAmong(request: UserRequest, entries: readonly Entry[]): Promise<Entry[]> {
-  const existing = entries.filter(({ live }) => live.length > 0);
-  if (request.caller.role !== 'USER') return existing;
-  const verdicts = await request.checkEach(existing, (entry) => request.allows('READ', entry));
-  return existing.filter((_, at) => verdicts[at]);
 }

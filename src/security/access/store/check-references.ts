@@ -14,12 +14,14 @@ import { canAccessKeyspace } from '../../tenancy/keyspace-patterns.ts';
 import type { AccessDeps } from '../access-deps.ts';
 import { lookupId } from '../lookups/lookup-reader.ts';
 import { RecordFinder } from '../lookups/record-finder.ts';
+import { readableFields } from '../private-fields.ts';
 import type { UserRequest } from '../user-request.ts';
+import { withVisibleMembers } from '../visible-members.ts';
 
 /** The most distinct records that the writes of one request can refer to. */
 const maxParents = 10_000;
 
-/** The IDs that a stored record has, by field. */
+/** The IDs of missing parents that the writer can see in a stored record, by field. */
 type StoredIds = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** Returns the call with which the store checks the request's references. Throws FORBIDDEN. */
@@ -42,6 +44,7 @@ class ReferenceChecker {
   readonly #caller: Caller;
   /** Whether each parent exists, by `lookupId`. A transaction's own keys have the state that its commit leaves. */
   readonly #parents = new Map<string, Promise<boolean>>();
+  readonly #missingIds = new Set<string>();
   readonly #parentFinders = new Map<string, RecordFinder<true>>();
   readonly #childFinders = new Map<string, RecordFinder<StoredIds>>();
 
@@ -55,7 +58,11 @@ class ReferenceChecker {
   async check(write: ReferringWrite): Promise<StoreError | undefined> {
     const { keyspace, shape, record } = write;
     const { key } = write.key.ref;
-    const references = writtenReferences(write, authorOf(this.#caller).sub).filter(
+    const creation = {
+      author: authorOf(this.#caller).sub,
+      storesDefaults: record?.action === 'upsert' && !shape.derivedFrom,
+    };
+    const references = writtenReferences(write, creation).filter(
       ({ parent, id, isInitial }) =>
         !(parent === keyspace.name && id === key) && !(isInitial && record?.action === 'update'),
     );
@@ -63,8 +70,9 @@ class ReferenceChecker {
     const exists = await Promise.all(references.map((one) => this.#exists(write, one)));
     const missing = references.filter((_, at) => !exists[at]);
     if (missing.length === 0) return undefined;
+    for (const { id } of missing) this.#missingIds.add(id);
     const stored = await this.#finder(this.#childFinders, keyspace.name, write, (entry, request) =>
-      storedIds(write, entry, request),
+      this.#storedIds(write, entry, request),
     ).find(key);
     const added = missing.filter(
       ({ field, id, isInitial }) => !stored || !(isInitial || stored.get(field)?.has(id)),
@@ -103,6 +111,21 @@ class ReferenceChecker {
     return finding;
   }
 
+  #storedIds({ shape }: ReferringWrite, entry: Entry, request: UserRequest): StoredIds {
+    const values = request.valuesOf(
+      this.#caller.role === 'USER'
+        ? withVisibleMembers(entry, request.keyspace.model, readableFields(request, entry))
+        : entry,
+    );
+    const idsIn = (field: string) =>
+      new Set(
+        values
+          .flatMap(({ text }) => referencedIds(shape, field, text))
+          .filter((id) => this.#missingIds.has(id)),
+      );
+    return new Map(shape.references?.map(({ field }) => [field, idsIn(field)]));
+  }
+
   #finder<Found>(
     finders: Map<string, RecordFinder<Found>>,
     keyspace: string,
@@ -121,12 +144,6 @@ class ReferenceChecker {
 
 function idOf({ parent, id }: WrittenReference): string {
   return lookupId({ keyspace: parent, key: id });
-}
-
-function storedIds({ shape }: ReferringWrite, entry: Entry, request: UserRequest): StoredIds {
-  const values = request.valuesOf(entry);
-  const idsIn = (field: string) => values.flatMap(({ text }) => referencedIds(shape, field, text));
-  return new Map(shape.references?.map(({ field }) => [field, new Set(idsIn(field))]));
 }
 
 function describeMissing([first, ...others]: readonly WrittenReference[]): string {
