@@ -81,15 +81,23 @@ import { eventually } from '../support/store.ts';
       expect(found).toBe(count);
     }, 30_000);
 
+  async function bundle(file) {
+    const entryPoints = [fileURLToPath(new URL(file, import.meta.url))];
+    return (await build({ entryPoints, bundle: true, write: false, jsx: 'automatic' }))
+      .outputFiles[0].text;
+  }
+
+  const serve = (body) =>
+    context.route('**/page.js', (route) =>
+      route.fulfill({ contentType: 'text/javascript; charset=utf-8', body }),
+    );
+
   beforeAll(async () => {
-    const entryPoints = [fileURLToPath(new URL('browser-page.tsx', import.meta.url))];
-    let built;
-    [edge, browser, built] = await Promise.all([
+    [edge, browser, script] = await Promise.all([
       startRealEdge({}, { shared: true }),
       launchBrowser(),
-      build({ entryPoints, bundle: true, write: false, jsx: 'automatic' }),
+      bundle('browser-page.tsx'),
     ]);
-    script = built.outputFiles[0].text;
     await eventually(() => run('{ keyspaces { name } }'), 60_000);
   }, 120_000);
   afterAll(async () => {
@@ -114,9 +122,7 @@ import { eventually } from '../support/store.ts';
         body: '<main></main><script src="/page.js"></script>',
       }),
     );
-    await context.route('**/page.js', (route) =>
-      route.fulfill({ contentType: 'text/javascript; charset=utf-8', body: script }),
-    );
+    await serve(script);
   }, 60_000);
   afterEach(async () => {
     await context.close();
@@ -183,6 +189,38 @@ import { eventually } from '../support/store.ts';
       await stored('notes', 'title', users.bob),
       await stored('counts', 'likes', users.bob),
     ]).toEqual([['of Bob'], []]);
+  }, 90_000);
+
+  test("Apollo's hooks show batches and upserts offline, and a reload sends them", async () => {
+    const sdl = `
+      type Post @model { id: ID! @generated  title: String! @check(maxLength: 1)  likes: LikeConnection! @hasMany(index: "byPost") }
+      type Like @model @index(name: "byPost", fields: ["postId"]) {
+        id: ID! @generated(from: ["postId"])  postId: ID! @immutable  post: Post @belongsTo(field: "postId", mustExist: true)
+      }`;
+    await run('mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }', { sdl }, users.ann);
+    await eventually(() => run('{ likesByPost { totalCount } }', {}, users.ann), 30_000);
+    await serve(await bundle('likes-page.tsx'));
+    const page = await openTab();
+    await shows(page, { list: '' });
+    await context.setOffline(true);
+    for (const [button, list] of [
+      ['add', 'a0 b0 long0'],
+      ['a', 'a1 b0 long0'],
+      ['a', 'a0 b0 long0'],
+      ['a', 'a1 b0 long0'],
+    ]) {
+      await page.click(`#${button}`);
+      await shows(page, { list });
+    }
+    await page.click('#clear');
+    await shows(page, { waiting: 4, refusal: expect.stringContaining('has written nothing') });
+    await persisted(page, 4);
+    await page.reload();
+    await shows(page, { waiting: 4 });
+    await context.setOffline(false);
+    await shows(page, { list: 'a1 b0', waiting: 0, error: expect.stringContaining('"title"') });
+    await page.click('#clear');
+    await shows(page, { list: '', waiting: 0 });
   }, 90_000);
 
   test('two tabs send the writes of a closed tab once, also one whose response was lost', async () => {

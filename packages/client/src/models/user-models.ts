@@ -26,6 +26,7 @@ import { ModelSource } from './live/model-source.ts';
 import { pathToRecord, type Site } from './live/parts.ts';
 import type { ModelCatalog, Values } from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
+import { toCurrentForm } from './schema/stored-forms.ts';
 
 export interface UserModelsDeps {
   readonly client: ApolloClient;
@@ -322,7 +323,11 @@ export class UserModels implements PolicySource {
       this.#writer.invalidate();
     }
     for (const list of this.data.lists.values()) this.data.listChanged(list);
-    for (const record of this.data.records()) this.data.recordChanged(record);
+    for (const record of this.data.records()) {
+      const model = catalog.model(record.collection);
+      if (model && record.value) record.value = toCurrentForm(model, record.value);
+      this.data.recordChanged(record);
+    }
     this.#engine.schedule();
   }
 }

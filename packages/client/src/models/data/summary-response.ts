@@ -2,6 +2,7 @@
 import { extensionOf, type Extension } from '../../links/extension.ts';
 import type { Selected } from '../documents/selections.ts';
 import { keyspaceOf, membersOf, type Model, type Values } from '../schema/catalog.ts';
+import { toCurrentForm } from '../schema/stored-forms.ts';
 import { sizesField, summaryOf } from './summary-fields.ts';
 
 export interface SummaryResponse {
@@ -36,7 +37,9 @@ export function summaryResponseOf(
         aggregate && sizes
           ? { aggregate: { ...aggregate, [sizesField]: byFieldName(model, sizes) } }
           : values,
-      included: new Map(records.map((record) => [record['id'], byFieldName(model, record)])),
+      included: new Map(
+        records.map((record) => [record['id'], toCurrentForm(model, byFieldName(model, record))]),
+      ),
     };
   });
   return { named: new Set(counted?.ids[keyspaceOf(model)]), fields };

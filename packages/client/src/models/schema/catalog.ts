@@ -3,7 +3,14 @@
 export type Values = Readonly<Record<string, unknown>>;
 
 export type FieldType =
-  | { readonly kind: 'scalar' | 'enum' | 'object'; readonly name: string }
+  | {
+      readonly kind: 'scalar' | 'enum' | 'object';
+      readonly name: string;
+      /** The scalars that earlier pushes gave the field. */
+      readonly formerTypes?: readonly string[];
+      /** The stored name of each renamed enum value, by its current name and then by its earlier ones. */
+      readonly storedValues?: Readonly<Record<string, string>>;
+    }
   | { readonly kind: 'list'; readonly item: FieldType };
 
 /** The arguments of `@check`. */
@@ -26,6 +33,8 @@ export interface Field {
   readonly isRequired: boolean;
   /** JSON text. */
   readonly defaultValue?: string;
+  /** Takes the place of `defaultValue` in new records. */
+  readonly newDefault?: string;
   readonly merge?: 'counter' | 'set';
   /** From `@counter(min, max)`. */
   readonly bounds?: Pick<FieldCheck, 'min' | 'max'>;

@@ -12,6 +12,7 @@ import {
 } from './catalog.ts';
 import { decimalKey, isDecimalType } from './decimal.ts';
 import { compileSearch } from './search.ts';
+import { toStoredLeaf } from './stored-forms.ts';
 import { coerce } from './values.ts';
 
 /** Returns undefined if the result depends on related records, which only a gateway can decide. */
@@ -171,7 +172,9 @@ export function comparableOf(field: Field | undefined): (value: unknown) => Inde
   if (field?.ignoresAccents)
     return (value) => (typeof value === 'string' ? foldAccents(value) : asValue(value));
   if (field?.isCaseInsensitive) return folded;
-  return field && isDecimalType(field.type) ? decimalKey : asValue;
+  const type = field && namedTypeOf(field.type);
+  if (type?.storedValues) return (value) => asValue(toStoredLeaf(type, value));
+  return type && isDecimalType(type) ? decimalKey : asValue;
 }
 
 /** Folds the case of a string. Other values stay as they are. */

@@ -196,7 +196,13 @@ function keyOf({ shape }: Model, args: unknown): string {
     .flat()
     .filter(({ name }) => text.includes(`"${name}"`))
     .map(({ name, type, isCaseInsensitive, ignoresAccents }) =>
-      [name, namedTypeOf(type).name, isCaseInsensitive, ignoresAccents].join(),
+      [
+        name,
+        namedTypeOf(type).name,
+        isCaseInsensitive,
+        ignoresAccents,
+        ...Object.keys(namedTypeOf(type).storedValues ?? {}),
+      ].join(),
     );
   return text + comparisons.sort().join();
 }

@@ -1,5 +1,6 @@
 import { membersOf, type Field, type FieldType, type Model, type Values } from './catalog.ts';
 import { isDecimalType, normalizeDecimal, trimDecimal } from './decimal.ts';
+import { toCurrentLeaf } from './stored-forms.ts';
 
 /** Converts an input to the value that a gateway would return for it. */
 export function coerce(model: Model, type: FieldType, input: unknown): unknown {
@@ -10,10 +11,15 @@ export function coerce(model: Model, type: FieldType, input: unknown): unknown {
     const fields = model.shape.objects[type.name] ?? [];
     return { __typename: type.name, ...withDefaults(model, fields, membersOf(input)) };
   }
+  return coerceLeaf(type, input);
+}
+
+function coerceLeaf(type: Exclude<FieldType, { kind: 'list' }>, input: unknown): unknown {
   if (isDecimalType(type))
     return type.name === 'BigInt' ? trimDecimal(normalizeDecimal(input)) : normalizeDecimal(input);
   if (type.name === 'ID' && typeof input === 'number') return String(input);
-  return type.name === 'DateTime' ? normalizeDateTime(input) : input;
+  const isTime = type.name === 'DateTime' || type.formerTypes?.includes('DateTime');
+  return toCurrentLeaf(type, isTime ? normalizeDateTime(input) : input);
 }
 
 /** Converts the elements of a `@set`, which stores decimals without trailing zeros. */
@@ -50,11 +56,10 @@ export function underAllNames(fields: readonly Field[], input: Values): Values {
 export function withDefaults(model: Model, fields: readonly Field[], members: Values): Values {
   const input = underAllNames(fields, members);
   return Object.fromEntries(
-    fields.map(({ name, type, isRequired, defaultValue, merge }) => {
+    fields.map(({ name, type, isRequired, defaultValue, newDefault = defaultValue, merge }) => {
       const given = Object.hasOwn(input, name) ? input[name] : undefined;
       const isMissing = given === undefined || (isRequired && given === null);
-      const value: unknown =
-        isMissing && defaultValue !== undefined ? JSON.parse(defaultValue) : given;
+      const value: unknown = isMissing && newDefault !== undefined ? JSON.parse(newDefault) : given;
       if (merge === 'set') return [name, [...new Set(coerceElements(model, type, value))]];
       return [name, coerce(model, type, value)];
     }),

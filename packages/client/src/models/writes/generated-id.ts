@@ -10,6 +10,7 @@ import {
   type Model,
 } from '../schema/catalog.ts';
 import { isDecimalType } from '../schema/decimal.ts';
+import { toStoredLeaf } from '../schema/stored-forms.ts';
 import { coerce, withDefaults } from '../schema/values.ts';
 import { partitionPrefix } from './partition-prefix.ts';
 
@@ -42,7 +43,7 @@ function derivedId(model: Model, { input, user }: Creation): string {
   const record = withDefaults(model, fields, membersOf(input));
   const values = derivedFrom.map((stored) => {
     const field = fields.find(({ name, storedAs = name }) => storedAs === stored);
-    return field && (record[field.name] ?? subOf(user));
+    return field && toStoredLeaf(field.type, record[field.name] ?? subOf(user));
   });
   return prefixOf(model, record, user) + digestOf(JSON.stringify(values)).slice(0, 32);
 }
@@ -87,7 +88,9 @@ function valueText(model: Model, type: FieldType, value: unknown): string {
   if (type.kind === 'object') return recordText(model, model.shape.objects[type.name] ?? [], value);
   if (type.name === 'JSON') return jsonText(value);
   const isRounded = isExactNumber(value) && !isDecimalType(type);
-  return JSON.stringify(coerce(model, type, isRounded ? Number(value.rawJSON) : value));
+  return JSON.stringify(
+    toStoredLeaf(type, coerce(model, type, isRounded ? Number(value.rawJSON) : value)),
+  );
 }
 
 function jsonText(value: unknown): string {
