@@ -114,7 +114,12 @@ function problemsOf({ cell, attempts: all }) {
   const versions = mergedRecord(cell, 0).map(({ value }) => value);
   const upserts = attempts.flatMap(({ write }) => (write.action === 'upsert' ? write : []));
   const isDeletion = ({ action }) => action === 'delete';
-  const [deleted, mayBeDeleted] = [false, true].map((one) => seenBy(attempts, isDeletion, one));
+  const mayBeDeleted = seenBy(attempts, isDeletion, true);
+  // If the attempts of an upsert and of a deletion have seen each other, either order is right.
+  const isDeleted = (write) => {
+    const earlier = seenBy(attempts, (one) => one === write, true);
+    return seenBy(attempts, (one) => isDeletion(one) && !earlier.has(one), false).has(write);
+  };
   const standing = upserts.filter((write) => !mayBeDeleted.has(write));
   if (versions.length === 0) return standing.length > 0 ? ['the record is lost'] : [];
   const { color, labels = [], votes = 0 } = JSON.parse(versions[0]);
@@ -127,7 +132,7 @@ function problemsOf({ cell, attempts: all }) {
   const relative = standing.filter(({ choice }) => choice & 4);
   return Object.entries({
     'the record is invalid': versions.some((value) => findRecordMisfit(shape, value)),
-    'a deletion is lost': upserts.every((write) => deleted.has(write)),
+    'a deletion is lost': upserts.every(isDeleted),
     'a value is lost': standing.some(({ choice }) => choice & 1) && !color?.startsWith('color'),
     'an increment is miscounted': relative.some((write) => count(write) !== 1),
     'a label is wrong': relative.some(
