@@ -79,7 +79,10 @@ export function* compileInSteps(
       const deps = { baseSchema, declarations, naming, previous, problems };
       const stored = problems.count === 0 ? withStoredNames(declared, deps) : [];
       if (problems.count === 0) {
-        const models = withQueriedDefaults(stored.map((one) => withFieldHistory(one, deps)));
+        const models = withQueriedDefaults(
+          stored.map((one) => withFieldHistory(one, deps)),
+          previous?.models,
+        );
         yield;
         const api = printApi(stored, declarations);
         yield;

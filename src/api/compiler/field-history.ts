@@ -1,6 +1,6 @@
 /** Carries the stored form and the first default of each field from one schema to the next. */
 import { elementTexts, memberTexts } from '../../base/json/source.ts';
-import { objectText } from '../../base/json/tree.ts';
+import { byName, objectText } from '../../base/json/tree.ts';
 import { apiShapeOf, mapFields, memberName, toStoredShape } from '../../data/models/aliases.ts';
 import { namedTypeOf, withNamedType } from '../../data/models/field-types.ts';
 import type {
@@ -60,7 +60,15 @@ export function withFieldHistory({ model, declaration }: DeclaredModel, deps: De
     fields.map((field) => {
       const { type, defaultValue } = field;
       const next = defaultValue
-        ? { ...field, defaultValue: toStoredForm(typed, defaultValue, type) }
+        ? {
+            ...field,
+            defaultValue: mapObjects(
+              typed,
+              type,
+              toStoredForm(typed, defaultValue, type),
+              withStoredKeys,
+            ),
+          }
         : field;
       // A new record with a derived ID stores no defaults, so nothing distinguishes it from an older one.
       const [old] = owner === model.name && typed.derivedFrom ? [] : earlierOf(owner, field);
@@ -70,7 +78,7 @@ export function withFieldHistory({ model, declaration }: DeclaredModel, deps: De
   const shape = mapFields(defaulted, (fields) =>
     fields.map((field) => {
       const given = creationDefault(field);
-      const newDefault = given && withNewDefaults(defaulted, field.type, given);
+      const newDefault = given && mapObjects(defaulted, field.type, given, withNewDefaults);
       return newDefault && newDefault !== given ? { ...field, newDefault } : field;
     }),
   );
@@ -122,7 +130,8 @@ type Problem = readonly [predicate: string, hint: string];
 function findLoss(old: FieldType, type: FieldType): Problem | undefined {
   const [from, to] = [namedTypeOf(old), namedTypeOf(type)];
   const names = Object.keys(storedValuesOf(from) ?? {});
-  if (readingOf(withFormerTypes(type, old)) !== readingOf(type))
+  const declared = to.kind === 'scalar' ? { kind: to.kind, name: to.name } : to;
+  if (readingOf(withFormerTypes(declared, old)) !== readingOf(type))
     return ['would hold values in two stored forms', 'Keep the embedded types separate.'];
   if (to.kind === 'enum') {
     const lost =
@@ -176,17 +185,37 @@ function withFirstDefault(shape: RecordShape, field: Field, old: Field): Field {
   return { ...rest, ...(old.defaultValue && { defaultValue: first }), newDefault };
 }
 
-/** Completes the objects in a default, whose missing members would read as the first defaults of their fields. */
-function withNewDefaults(shape: RecordShape, type: FieldType, json: string): string {
+type Members = ReadonlyMap<string, string>;
+
+/** Replaces the members of each embedded object in a default, outermost first. `map` returns them by stored name. */
+function mapObjects(
+  shape: RecordShape,
+  type: FieldType,
+  json: string,
+  map: (members: Members, fields: readonly Field[]) => Members,
+): string {
   if (namedTypeOf(type).kind !== 'object' || json === 'null') return json;
   if (type.kind === 'list')
     return `[${elementTexts(json)
-      .map((item) => withNewDefaults(shape, type.item, item))
+      .map((item) => mapObjects(shape, type.item, item, map))
       .join(',')}]`;
-  const members = new Map(memberTexts(json));
-  for (const field of shape.objects[type.name] ?? []) {
-    const text = members.get(memberName(field)) ?? field.newDefault;
-    if (text) members.set(memberName(field), withNewDefaults(shape, field.type, text));
-  }
-  return objectText(members);
+  const fields = shape.objects[type.name] ?? [];
+  const members = [...map(memberTexts(json), fields)].map(([name, text]) => {
+    const field = fields.find((one) => memberName(one) === name);
+    return [name, field ? mapObjects(shape, field.type, text, map) : text] as const;
+  });
+  return objectText(members.sort(byName));
+}
+
+function withStoredKeys(members: Members, fields: readonly Field[]): Members {
+  const storedOf = (name: string) => fields.find((one) => one.name === name)?.storedAs ?? name;
+  return new Map([...members].map(([name, text]) => [storedOf(name), text]));
+}
+
+/** A missing member would read as the first default of its field. */
+function withNewDefaults(members: Members, fields: readonly Field[]): Members {
+  const added = fields.flatMap((one) =>
+    one.newDefault ? [[memberName(one), one.newDefault] as const] : [],
+  );
+  return new Map([...added, ...members]);
 }

@@ -1,10 +1,32 @@
 import type { Model } from '../../data/models/model.ts';
-import { fieldKey, fieldsReadByRules } from '../../data/models/rule-fields.ts';
+import {
+  fieldKey,
+  fieldsReadByRules,
+  modelsWithTestedDefaults,
+} from '../../data/models/rule-fields.ts';
 
-/** Sets `queriedDefaults` in each shape. It needs all models, because a rule can read another model's fields. */
-export function withQueriedDefaults(models: readonly Model[]): readonly Model[] {
+/** The rules that an earlier release stored keep their results until a push changes some rule. */
+function unchangedOlderModels(models: readonly Model[], before: readonly Model[]): Set<string> {
+  const rulesOf = (all: readonly Model[]) =>
+    JSON.stringify(all.flatMap(({ rules, shape }) => [...rules, ...(shape.fieldRules ?? [])]));
+  if (rulesOf(models) !== rulesOf(before)) return new Set();
+  const older = before.flatMap(({ name, shape }) => (shape.showsDefaults ? [] : name));
+  return new Set([...modelsWithTestedDefaults(before)].filter((name) => older.includes(name)));
+}
+
+/** Sets `queriedDefaults` and `showsDefaults`. It needs all models, because a rule can read another model's fields. */
+export function withQueriedDefaults(
+  models: readonly Model[],
+  before: readonly Model[] = [],
+): readonly Model[] {
   const readByRules = fieldsReadByRules(models);
-  return models.map((model) => {
+  const tested = modelsWithTestedDefaults(models);
+  const older = unchangedOlderModels(models, before);
+  return models.map((given) => {
+    const model: Model =
+      tested.has(given.name) && !older.has(given.name)
+        ? { ...given, shape: { ...given.shape, showsDefaults: true } }
+        : given;
     const fields = model.shape.fields.filter(({ defaultValue }) => defaultValue !== undefined);
     // An index treats a missing list as an empty one.
     const indexed = fields.filter(

@@ -215,8 +215,12 @@ function attachRoot(
 }
 
 function serviceField(base: GraphQLSchema, compiled: CompiledSchema): RootField {
-  let sdl: string | undefined;
-  const run = () => ({ sdl: (sdl ??= printSubgraph(base, compiled)) });
+  const printed: (string | undefined)[] = [];
+  const sdl = ({ prefixed }: { prefixed?: boolean | null }): string => {
+    const isPrefixed = prefixed ?? compiled.prefixesSubgraph === true;
+    return (printed[Number(isPrefixed)] ??= printSubgraph(base, compiled, isPrefixed));
+  };
+  const run = () => ({ sdl });
   return { name: '_service', kind: 'service', run };
 }
 

@@ -85,6 +85,7 @@ export function typedApi(compiled: CompiledSchema, base?: GraphQLSchema): TypedA
       return node;
     const type = node.name.value;
     const own = (node.fields ?? []).map((field): FieldDefinitionNode => {
+      if (type === '_Service') return { ...field, arguments: [inputValueNode(prefixed)] };
       const list = filtered.get(`${type}.${field.name.value}`);
       if (!list) return field;
       const args = queryArguments(list, types, type === 'Subscription').map(inputValueNode);
@@ -125,6 +126,12 @@ function withVisibleField(node: DefinitionNode): DefinitionNode {
   }
   return { ...node, fields };
 }
+
+const prefixed = member(
+  'prefixed',
+  'Boolean',
+  'Whether shared inputs have names such as `QuorateStringFilter`. Default: true, unless the tenant had a schema before this argument existed.',
+);
 
 /** The query API's types deal in no keyspaces, so they know a model by the name of its type. */
 function asType(model: Model): Model {

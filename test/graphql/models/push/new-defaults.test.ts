@@ -168,23 +168,29 @@ test.each([
   ['value.rank == 1', ['lacks', 'stores']],
   ['has(value.rank)', ['stores']],
   ['!has(value.rank)', ['lacks']],
-])('under the rule %s, a query and a subscription for the default show %j', (when, expected) =>
-  withGateways(async ({ world, here }) => {
-    const sdl = task(rank(), index('rank') + allow(when));
-    await here.push(task());
-    await here.push(sdl);
-    const api = apiOf(world.gateways[0], sdl);
-    const feed = await api.follow(
-      'subscription { tasksByItChanged(rank: 1) { __typename ... on TaskChanged { task { id } } } }',
-      ada,
-    );
-    const first = feed.next();
-    await world.sleep(1_000);
-    await here.put('Task', 'lacks', { title: 'a' });
-    await here.put('Task', 'stores', { title: 'a', rank: 1 });
-    const nodes = await nodesOf(api, 'tasksByIt(rank: 1)', 'id', ada);
-    expect(nodes.map(({ id }) => id)).toEqual(expected);
-    expect(expected).toContain((await first).event.task.id);
-    await feed.close();
-  }),
+])(
+  "under an earlier release's rule %s, a query and a subscription for the default show %j",
+  (when, expected) =>
+    withGateways(async ({ world, here }) => {
+      const sdl = task(rank(), index('rank') + allow(when));
+      const change = here.directory.changeForPush.bind(here.directory);
+      const omit = (name, value) => (name === 'showsDefaults' ? undefined : value);
+      here.directory.changeForPush = (tenant, name, modify) =>
+        change(tenant, name, (record) => JSON.parse(JSON.stringify(modify(record), omit)));
+      await here.push(task());
+      await here.push(sdl);
+      const api = apiOf(world.gateways[0], sdl);
+      const feed = await api.follow(
+        'subscription { tasksByItChanged(rank: 1) { __typename ... on TaskChanged { task { id } } } }',
+        ada,
+      );
+      const first = feed.next();
+      await world.sleep(1_000);
+      await here.put('Task', 'lacks', { title: 'a' });
+      await here.put('Task', 'stores', { title: 'a', rank: 1 });
+      const nodes = await nodesOf(api, 'tasksByIt(rank: 1)', 'id', ada);
+      expect(nodes.map(({ id }) => id)).toEqual(expected);
+      expect(expected).toContain((await first).event.task.id);
+      await feed.close();
+    }),
 );

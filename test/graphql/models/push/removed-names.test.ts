@@ -156,5 +156,8 @@ test('a model takes its own name again once its keyspace has been dropped', () =
     for (const sdl of [a, none, '']) await here.push(sdl, force);
     await here.store.dropKeyspace(admin, 'Task');
     await here.push(a);
-    expect((await here.schemas.reload('t')).compiled).toEqual(compile(a));
+    expect((await here.schemas.reload('t')).compiled).toEqual({
+      ...compile(a),
+      prefixesSubgraph: true,
+    });
   }));

@@ -13,6 +13,7 @@ import type { CompiledSchema, RecordShape } from '../../../../data/models/model.
 import { prefixesOf } from '../../../compiler/prefixes.ts';
 import { typedApi } from '../typed-api.ts';
 import { withFormerRelations } from '../endpoints/former-relations.ts';
+import { modelsWithTestedDefaults } from '../../../../data/models/rule-fields.ts';
 
 /** Returns the changes between two generated APIs that can break a client. */
 export function findApiBreaks(before: CompiledSchema, after: CompiledSchema): readonly string[] {
@@ -70,6 +71,21 @@ export function findRefusedInputs(before: RecordShape, after: RecordShape): read
   });
   if (!isGenerated || before.isGenerated) return fields;
   return [`${model}.id becomes @generated, so users can no longer choose it.`, ...fields];
+}
+
+/** An unchanged rule of an earlier release can allow more once it sees the defaults that records lack. */
+export function findShownDefaults(
+  before: CompiledSchema,
+  after: CompiledSchema,
+): readonly string[] {
+  const shows = ({ models }: CompiledSchema, model: string) =>
+    models.some(({ name, shape }) => name === model && shape.showsDefaults);
+  return [...modelsWithTestedDefaults(before.models)]
+    .filter((name) => shows(after, name) && !shows(before, name))
+    .map(
+      (name) =>
+        `In rules, has, in and size now see the defaults that a record of ${name} does not store. Check that the rules still allow only what you intend.`,
+    );
 }
 
 function undeclaredTypes(document: DocumentNode): ReadonlySet<string> {

@@ -1,5 +1,5 @@
 import type { CompiledSchema } from '../../../../data/models/model.ts';
-import { findApiBreaks, findRefusedInputs } from './breaking-changes.ts';
+import { findApiBreaks, findRefusedInputs, findShownDefaults } from './breaking-changes.ts';
 import { planDataChecks } from './data-checks.ts';
 import type { PushPlan } from './push-plan.ts';
 import { findImpossibleChanges } from './setting-changes.ts';
@@ -11,7 +11,7 @@ export function planPush(before: CompiledSchema | undefined, after: CompiledSche
   return {
     steps: planSteps(previous, after.models),
     breakingChanges: [
-      ...(before ? findApiBreaks(before, after) : []),
+      ...(before ? [...findApiBreaks(before, after), ...findShownDefaults(before, after)] : []),
       ...after.models.flatMap(({ name, shape }) =>
         findRefusedInputs(previous.get(name)?.shape ?? shape, shape),
       ),

@@ -82,7 +82,7 @@ function findNewLimit(previous: Field | undefined, field: Field): string | undef
   return bounds && !isDeepStrictEqual(bounds, previous?.bounds) ? 'has new bounds' : undefined;
 }
 
-const widenings = ['Int Float', 'Int BigInt', 'Int Decimal', 'BigInt Decimal'];
+const widenings = ['Int Float', 'BigInt Decimal'];
 
 /** Returns whether every value of one type is a value of the other. The caller compares the members of named types. */
 function fits(from: FieldType, to: FieldType): boolean {
@@ -90,10 +90,10 @@ function fits(from: FieldType, to: FieldType): boolean {
     return (from.isItemRequired || !to.isItemRequired) && fits(from.item, to.item);
   if (to.kind !== 'scalar') return from.kind === to.kind;
   if (from.kind === 'list' || from.kind === 'object') return false;
+  if (from.name === 'Int' && to.formerTypes) return true;
   if (to.name === 'String')
     return (
-      from.kind === 'enum' ||
-      ['ID', 'Int', 'String', 'DateTime', ...exactScalarNames].includes(from.name)
+      from.kind === 'enum' || ['ID', 'String', 'DateTime', ...exactScalarNames].includes(from.name)
     );
   // An enum can have the name of an exact scalar.
   if (from.kind === 'enum') return false;

@@ -55,6 +55,8 @@ function actionsFor(before: Model | undefined, after: Model): readonly PushActio
   const fieldsOf = ({ shape }: Model) => ({
     ...shape,
     queriedDefaults: undefined,
+    impliesDefaults: undefined,
+    showsDefaults: undefined,
     cascades: undefined,
     isParent: undefined,
   });

@@ -45,7 +45,10 @@ export function pushMutations(
       const steps = compileInSteps(sdl, baseSchema(), { allowsEmpty: force, ...earlier });
       const result = await finishInSlices(context.clock, steps);
       if ('problems' in result) throw schemaRefused(result.problems);
-      const { compiled, warnings } = result;
+      const { warnings } = result;
+      // The clients of an existing supergraph may name the types without their prefix.
+      const prefixesSubgraph = !published || published.compiled.prefixesSubgraph;
+      const compiled = { ...result.compiled, ...(prefixesSubgraph && { prefixesSubgraph }) };
       if (force && !dryRun) await marker?.before(principal, 'a forced push');
       const pushed = await schemas.push(principal, {
         sdl,

@@ -3,6 +3,7 @@ import {
   isInputObjectType,
   isObjectType,
   isSpecifiedScalarType,
+  isTypeDefinitionNode,
   isUnionType,
   Kind,
   parse,
@@ -11,13 +12,15 @@ import {
   visit,
   type ConstDirectiveNode,
   type DefinitionNode,
+  type DocumentNode,
   type GraphQLNamedType,
   type GraphQLSchema,
   type GraphQLType,
 } from 'graphql';
-import type { CompiledSchema } from '../../../../data/models/model.ts';
+import { scalarNames, type CompiledSchema } from '../../../../data/models/model.ts';
 import { typeNameOf } from '../../../../data/models/names.ts';
 import { typedApi } from '../typed-api.ts';
+import { ownNamesOf } from '../../../compiler/prefixes.ts';
 
 const link =
   'extend schema @link(url: "https://specs.apollo.dev/federation/v2.3", import: ["@key", "@shareable"])';
@@ -48,7 +51,11 @@ const key: ConstDirectiveNode = {
  * Prints the typed API as a Federation 2 subgraph, with the built-in types that it uses. It leaves out the generic
  * fields, which would put administration into the supergraph, and `@transaction`, which a router does not keep atomic.
  */
-export function printSubgraph(base: GraphQLSchema, compiled: CompiledSchema): string {
+export function printSubgraph(
+  base: GraphQLSchema,
+  compiled: CompiledSchema,
+  isPrefixed: boolean,
+): string {
   const modelNames = new Set(compiled.models.map(typeNameOf));
   const builtIn = new Set<GraphQLNamedType>();
   const drop = ({ name }: { name: { value: string } }) =>
@@ -61,7 +68,10 @@ export function printSubgraph(base: GraphQLSchema, compiled: CompiledSchema): st
     NamedType: ({ name }) => addReachable(builtIn, base.getType(name.value)),
     ObjectTypeDefinition: {
       enter: drop,
-      leave: (node) => (modelNames.has(node.name.value) ? { ...node, directives: [key] } : node),
+      leave(node) {
+        if (node.name.value.startsWith('_RecordError')) return share(node);
+        return modelNames.has(node.name.value) ? { ...node, directives: [key] } : node;
+      },
     },
     ObjectTypeExtension: {
       leave: (node) =>
@@ -69,7 +79,34 @@ export function printSubgraph(base: GraphQLSchema, compiled: CompiledSchema): st
     },
   });
   const shared = [...builtIn].flatMap((type) => parse(printType(type)).definitions.map(share));
-  return `${link}\n\n${print({ ...own, definitions: [...own.definitions, ...shared] })}\n`;
+  const document = { ...own, definitions: [...own.definitions, ...shared] };
+  const declared = ownNamesOf(compiled);
+  const isShared = (name: string) =>
+    base.getType(name) !== undefined || (sharedInput.test(name) && !declared.has(name));
+  return `${link}\n\n${print(isPrefixed ? withPrefix(document, isShared) : document)}\n`;
+}
+
+const sharedInput = new RegExp(
+  `^((${scalarNames.join('|')}|Null)(Filter|ListFilter|Range|CounterInput|SetInput)|SortDirection)_*$`,
+);
+
+/** Composition keeps only the input fields and enum values that all subgraphs have under one type's name. */
+function withPrefix(document: DocumentNode, isShared: (name: string) => boolean): DocumentNode {
+  const kinds = new Map(
+    document.definitions.filter(isTypeDefinitionNode).map(({ name, kind }) => [name.value, kind]),
+  );
+  return visit(document, {
+    leave(node) {
+      if (node.kind !== Kind.NAMED_TYPE && !isTypeDefinitionNode(node)) return undefined;
+      const { name } = node;
+      const [kind, value] = [kinds.get(name.value), subgraphPrefix + name.value];
+      const isInput =
+        kind === Kind.INPUT_OBJECT_TYPE_DEFINITION || kind === Kind.ENUM_TYPE_DEFINITION;
+      return isInput && isShared(name.value) && !kinds.has(value)
+        ? { ...node, name: { ...name, value } }
+        : undefined;
+    },
+  });
 }
 
 /** Other subgraphs commonly have a `PageInfo` too. */
