@@ -81,7 +81,7 @@ export function* compileInSteps(
       if (problems.count === 0) {
         const models = withQueriedDefaults(
           stored.map((one) => withFieldHistory(one, deps)),
-          previous?.models,
+          previous,
         );
         yield;
         const api = printApi(stored, declarations);

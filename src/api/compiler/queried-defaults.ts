@@ -1,4 +1,4 @@
-import type { Model } from '../../data/models/model.ts';
+import type { CompiledSchema, Model } from '../../data/models/model.ts';
 import {
   fieldKey,
   fieldsReadByRules,
@@ -17,11 +17,11 @@ function unchangedOlderModels(models: readonly Model[], before: readonly Model[]
 /** Sets `queriedDefaults` and `showsDefaults`. It needs all models, because a rule can read another model's fields. */
 export function withQueriedDefaults(
   models: readonly Model[],
-  before: readonly Model[] = [],
+  previous?: CompiledSchema,
 ): readonly Model[] {
   const readByRules = fieldsReadByRules(models);
   const tested = modelsWithTestedDefaults(models);
-  const older = unchangedOlderModels(models, before);
+  const older = unchangedOlderModels(models, previous?.models ?? []);
   return models.map((given) => {
     const model: Model =
       tested.has(given.name) && !older.has(given.name)

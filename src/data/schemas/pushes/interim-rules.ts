@@ -6,6 +6,8 @@ import { toSettings, type KeyspaceSettings } from '../../metadata/keyspaces/keys
 import { policies } from '../../metadata/policies.ts';
 import type { KeyspaceTarget } from './model-state.ts';
 import { maxPrivateFields, privateFieldsOf } from '../../models/field-rules.ts';
+import { allFieldsOf, readingOf } from '../../models/stored-forms.ts';
+import { exactScalarOf } from '../../models/exact-scalars.ts';
 
 /**
  * Returns the step that must come before `targets`, if any.
@@ -16,7 +18,10 @@ import { maxPrivateFields, privateFieldsOf } from '../../models/field-rules.ts';
  * strict as one of the two.
  */
 export function interimTargets(targets: readonly KeyspaceTarget[]): readonly KeyspaceTarget[] {
-  const changed = targets.filter(({ existing, settings }) => !hasSameRules(existing, settings));
+  const changed = targets.filter(
+    ({ existing, settings }) =>
+      !hasSameRules(existing, settings) || formerNumbers(existing) !== formerNumbers(settings),
+  );
   const byName = new Map(targets.map((target) => [target.name, target]));
   // A set also visits the members that are added while it is iterated, so this follows lookups transitively.
   const reachableFrom = (start: KeyspaceTarget): ReadonlySet<KeyspaceTarget> => {
@@ -38,6 +43,14 @@ export function interimTargets(targets: readonly KeyspaceTarget[]): readonly Key
     const settings = commonSettings(toSettings(existing), target.settings);
     return [{ ...target, settings, droppedIndexes: [], addedIndexes: [] }];
   });
+}
+
+/** Names the String fields that have been numbers. A rule that was written for one type finds the other unequal. */
+function formerNumbers(settings: KeyspaceSettings | undefined): string {
+  const fields = settings?.model ? allFieldsOf(settings.model) : [];
+  return fields
+    .flatMap(({ name, type }) => (readingOf(type) && !exactScalarOf(type) ? name : []))
+    .join();
 }
 
 export function lookupsOf({ rules = [], model, conflicts }: KeyspaceSettings): readonly string[] {

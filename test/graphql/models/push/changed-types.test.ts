@@ -9,7 +9,7 @@ import { createModelSchema } from '../../../../src/api/graphql/models/model-sche
 
 /** `tenantOf` returns a client of a gateway's engine. Its `ask` returns the first field, or the error's code and message. */
 const withTenants = (body) =>
-  withGateways(({ world, here }) => {
+  withGateways(({ world, here, there }) => {
     const api = new Api(world, world.gateways[0]);
     const tenantOf = (tenant) => {
       const ask = async (document, variables = {}, as = admin) => {
@@ -33,7 +33,7 @@ const withTenants = (body) =>
         push: async (...args) => expect(await tryPush(...args)).toHaveProperty('changes'),
       };
     };
-    return body({ world, here, api, tenantOf, ...tenantOf('t') });
+    return body({ world, here, there, api, tenantOf, ...tenantOf('t') });
   });
 
 const item = (fields, directives = '') => `type Item @model ${directives} { id: ID! ${fields} }\n`;
@@ -270,7 +270,7 @@ test.each([
 ])(
   'a gateway that still has %s shares records and unique values with one that has %s',
   (from, to, old, same) =>
-    withTenants(async ({ world, here, push, ask }) => {
+    withTenants(async ({ world, here, there, push, ask }) => {
       for (const type of ['Int', from]) await push(item(`a: ${type} @unique`));
       const pushed = await here.schemas.reload('t');
       const schemas = { getFresh: () => pushed, cachedVersion: () => undefined };
@@ -284,12 +284,32 @@ test.each([
       expect((await run(`mutation { createItem(input: { a: ${old} }) { id } }`)).code).toBe(
         'UNIQUE_VIOLATION',
       );
+      // As with any replaced index, queries are refused until the gateway has reloaded the keyspace.
+      expect((await run(`{ itemsByA(a: ${old}) { nodes { a } } }`)).code).toBe('INDEX_BUILDING');
+      await there.keyspace('Item');
       for (const field of [`itemsByA(a: ${old})`, `items(where: { a: { gte: ${old} } })`])
         expect((await run(`{ all: ${field} { nodes { a } } }`)).text).toBe(
           `{"data":{"all":{"nodes":[{"a":${old}}]}}}`,
         );
     }),
 );
+
+test('no step of a push lets a rule compare a looked-up string with a number', () =>
+  withTenants(async ({ here, push, ask }) => {
+    const schema = (type, value) =>
+      `${item(`a: ${type}`)} type Note @model ${read(`get('Item', id).a != ${value}`)} { id: ID! t: ID }`;
+    await push(schema('Int', 1));
+    await here.put('Item', 'x', { a: 1 });
+    await here.put('Note', 'x', {});
+    const seen = new Set();
+    const change = here.directory.changeForPush.bind(here.directory);
+    here.directory.changeForPush = async (...args) => {
+      seen.add(await ask('{ note(id: "x") { id } }', {}, user('ada')));
+      return change(...args);
+    };
+    await push(schema('String', "'1'"));
+    expect([...seen].filter((note) => note?.id)).toEqual([]);
+  }));
 
 test('the generic API takes both forms, checks them, and returns the stored one', () =>
   withTenants(async ({ here, push, ask }) => {
