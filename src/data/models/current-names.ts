@@ -5,6 +5,7 @@ import { memoize } from '../../base/runtime/memoize.ts';
 import { mapFields, memberName } from './aliases.ts';
 import type { Field, FieldType, RecordShape } from './model.ts';
 import { namedTypeOf } from './field-types.ts';
+import { toStoredLeaf } from './stored-forms.ts';
 
 /** A field of a stored record. `apiNames` are its current name and its aliases, if it was renamed. */
 export interface LabeledField extends Field {
@@ -71,7 +72,15 @@ export function withStoredMembers(
       const field = fields.find((one) => (one.apiNames ?? [one.name]).includes(name));
       const type = field && namedTypeOf(field.type);
       const inner = type?.kind === 'object' ? shape.objects[type.name] : undefined;
-      return [field?.name ?? name, inner ? withStoredMembers(shape, member, inner) : member];
+      return [
+        field?.name ?? name,
+        inner ? withStoredMembers(shape, member, inner) : withStoredLeaves(type, member),
+      ];
     }),
   );
+}
+
+function withStoredLeaves(type: FieldType | undefined, value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((item) => withStoredLeaves(type, item));
+  return type ? toStoredLeaf(type, value) : value;
 }

@@ -13,6 +13,8 @@ const sdl = `${boards}
   type Folder ${byParent} { id: ID! ${childOf('Folder', 'CASCADE')} }
   type Sheet ${byParent} { id: ID! text: String ${childOf('Folder', 'CASCADE')} }
   type Pin ${byParent} { id: ID! text: String ${childOf('Folder', 'SET_NULL')} }
+  type Peer @model { id: ID! peerId: ID peer: Peer @belongsTo(field: "peerId", mustExist: true) }
+  type Star @model { id: ID! @generated(from: ["peerId"]) peerId: ID! @immutable peer: Peer @belongsTo(field: "peerId", mustExist: true) }
   type Handle @model { id: ID! name: String @unique code: Int @unique }
   type Post @model @allow(to: [READ, CREATE, UPDATE, DELETE], when: "has(auth.sub)") {
     id: ID! @generated
@@ -203,6 +205,27 @@ test('a new parent is deleted only after the revert has taken all its children f
     bMoved: { parentId: 'b' },
     late: { parentId: 'bRaced' },
   });
+});
+
+test('records with mustExist come back after their parents, also in a cycle and with derived IDs', async () => {
+  await write('Peer', { c: {}, b: { peerId: 'c' }, a: { peerId: 'b' } });
+  await write('Peer', { c: { peerId: 'b' } });
+  await world.admin('mutation { createStar(input: { peerId: "a" }) { __typename } }');
+  const saved = [await read('Peer'), await read('Star')];
+  const file = await backUp();
+  for (const name of ['Peer', 'Star'])
+    await world.admin(`mutation { deleteRange(keyspace: "${name}") { deleted } }`);
+  for (const more of [' --dry-run', '']) {
+    const partial = await revert(file, `--keyspace Peer --key a --key b${more}`);
+    expect(reasonsOf(partial)).toEqual({
+      a: expect.stringContaining('Peer/b is deleted'),
+      b: expect.stringContaining('Peer/c is deleted'),
+    });
+    expect((await revert(file, `--keyspace Star --keyspace Peer${more}`)).counts).toEqual({
+      restored: 4,
+    });
+  }
+  expect([await read('Peer'), await read('Star')]).toEqual(saved);
 });
 
 test('records are fitted to a model that has changed, or are reported', async () => {

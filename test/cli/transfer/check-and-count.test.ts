@@ -236,7 +236,8 @@ describe('a row with a parent', () => {
 
   test.each([
     ['that is deleted', 'g,gone,', /^Line 2: .*"venueId".*Venue "gone".*delete this.*parent first/],
-    ['that a later row restores', 'g,,gone\ngone,,', /^Line 2: .*Gig "gone".*clear the field/],
+    ['that a later row restores', 'g,,gone\ngone,,', /^$/],
+    ['that no row restores', 'g,,gone', /^Line 2: .*Gig "gone".*clear the field/],
     ['whose ID another model restores', 'gone,,\ng,gone,', /^Line 3: .*Venue "gone"/],
     ['that exists', 'g,here,', /^$/],
     ['that never existed', 'g,never,""', /^$/],

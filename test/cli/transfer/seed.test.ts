@@ -13,7 +13,7 @@ const sdl = `
   type Comment @model @index(name: "byArticle", fields: ["articleId"]) {
     id: ID! @generated
     articleId: ID! @immutable
-    article: Article @belongsTo(field: "articleId", onDelete: CASCADE)
+    article: Article! @belongsTo(field: "articleId", onDelete: CASCADE)
   }
   type Article @model {
     id: ID! @generated
@@ -29,6 +29,8 @@ const sdl = `
 
 const { directory, save } = temporaryFiles();
 let edge;
+/** The models that tests have pushed. */
+let added = '';
 
 beforeAll(async () => {
   edge = await startRealEdge({}, { shared: true });
@@ -88,6 +90,10 @@ test.each([
     'Article "b": "slug" must be unique, but record "a" has the same value.',
   ],
   [
+    { Profile: [ada], Comment: [{ articleId: 'typo' }] },
+    /Comment: field "articleId" refers to Article "typo", which does not exist.*\nNothing/,
+  ],
+  [
     { Comment: [{ id: 'c' }], Profile: [{ id: 'ada' }] },
     /Profile "ada": .*"name".*\n.*Comment "c": .*"articleId".*\nNothing was imported/,
   ],
@@ -140,7 +146,7 @@ test('writes parents first, resumes without undoing a change, and then never imp
 test('names a record whose unique value a stored record has, and continues once it is fixed', async () => {
   const data = newDataDirectory();
   expect(await start({ Article: [article('late', { slug: 'HELLO' })] }, data)).toMatch(
-    /^seed.json:3:3: Article "late": .*"bySlug".*\nStopped importing/,
+    /^seed.json:3:3: Article "late": .*"bySlug".*\nNothing was imported/,
   );
   expect(await start({ Article: [article('late')] }, data)).toMatch(/^Imported 1 record from/);
 });
@@ -153,3 +159,23 @@ test('the records of a partitioned model need no IDs, and a second start adds no
   expect(await start(seed)).toMatch(/^Imported 3 records/);
   expect(await start(seed)).toMatch(/^Imported 0 records/);
 });
+
+test('a missing parent of an optional relation is a warning', async () => {
+  expect(await start({ Article: [{ slug: 'alone', authorId: 'eve' }] })).toMatch(
+    /^seed.json:3:3: Article: .*Profile "eve", which does not exist.*\nImported 1 record/,
+  );
+});
+
+test.each(['', '(minimumWriteLevel: LINEARIZABLE)'])(
+  'writes a cycle of mustExist: @model%s',
+  async (settings) => {
+    const modelOf = (name, other) => `type ${name} @model${settings} {
+    id: ID!  otherId: ID!  other: ${other} @belongsTo(field: "otherId", mustExist: true) }`;
+    const [hen, egg] = ['Hen', 'Egg'].map((name) => name + settings.length);
+    added += modelOf(hen, egg) + modelOf(egg, hen);
+    await runAt(edge, ['push', save('schema.graphql', sdl + added)]);
+    const hens = { [hen]: [{ id: 'h', otherId: 'e' }] };
+    expect(await start(hens)).toMatch(/does not exist.*\nNothing/);
+    expect(await start({ ...hens, [egg]: [{ id: 'e', otherId: 'h' }] })).toMatch(/^Imported 2 rec/);
+  },
+);

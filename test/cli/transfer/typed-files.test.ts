@@ -346,7 +346,7 @@ describe('variants of one table', () => {
     ['COPY text without a header', copy, { header }, /--header/],
     ['tabs and a backslash', csv.replaceAll(',', '\t'), { format: 'csv' }, /--format csv/],
     ['pg_dump', dump],
-    ['a spreadsheet', sheet, { dates: 'dmy' }, /^Line 5: column "placedOn".*--dates/],
+    ['a spreadsheet', sheet],
     ['an extra column', extra, { ignore: ['note'] }, /^Line 1: .*--ignore note/],
     [
       'an unnamed column',

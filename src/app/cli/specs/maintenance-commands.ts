@@ -20,7 +20,7 @@ export const revertOptions = {
   'only-deleted': { help: 'Revert only deleted keys, and keep all other changes' },
   'keep-new': { help: 'Do not delete keys that were created after the backup' },
   'with-children': { help: 'Also undo what onDelete does to the children of the reverted records' },
-  'allow-orphans': { help: 'Also revert records whose parent is deleted or has expired' },
+  'allow-orphans': { help: 'Also revert records whose parent is missing, deleted or expired' },
   'dry-run': { help: 'List what a revert would change, and write nothing' },
   values: { help: 'List each reverted key with its values before and after' },
   json: jsonLines,

@@ -44,7 +44,7 @@ export const transferCommands = {
         default: 'a hash of the rows',
       },
       'allow-orphans': {
-        help: 'Models: Import records whose parent was deleted, although onDelete may delete or detach them',
+        help: 'Models: Import records whose parent is missing, although the relation has mustExist, or onDelete may delete or detach them',
       },
       'time-zone': {
         value: 'ZONE',
@@ -79,20 +79,21 @@ export const transferCommands = {
       'clear-expiry': { help: "Remove a key's expiry if its row has none, instead of keeping it" },
       unwrap: {
         value: 'SOURCE',
-        help: 'JSON: Convert the type wrappers of a dynamodb or mongodb export to plain JSON',
-        choices: ['dynamodb', 'mongodb'],
+        help: 'JSON: Convert the type wrappers of a dynamodb, mongodb or firestore export to plain JSON',
+        choices: ['dynamodb', 'mongodb', 'firestore'],
       },
       text: { value: 'A,B', help: 'CSV: Columns to import as strings, without type detection' },
       decimal: {
         value: 'SIGN',
         help: 'CSV and models: Decimal separator, comma or point',
-        default: 'reject ambiguous numbers such as 1,234',
+        default: "reject ambiguous numbers such as 1,234, unless a model's column shows the sign",
         choices: ['comma', 'point'],
       },
       dates: {
         value: 'ORDER',
         help: 'CSV and models: Date order: dmy, mdy, ymd, or text to leave dates unchanged. Per column: since=dmy,until=mdy',
-        default: 'reject ambiguous dates such as 01/02/2026',
+        default:
+          "reject ambiguous dates such as 01/02/2026, unless a model's column shows the order",
         choices: ['dmy', 'mdy', 'ymd', 'text'],
       },
       'first-year': {

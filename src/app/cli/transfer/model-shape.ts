@@ -20,11 +20,19 @@ export async function fetchShape(
   client: DataClient,
   name: string,
 ): Promise<RecordShape | undefined> {
-  const models = await fetchModels(client);
-  const model =
-    models.find(({ declaredAs }) => declaredAs === name) ??
-    models.find(({ shape }) => shape.name === name);
+  const model = await fetchModel(client, name);
   return model && toLabeledShape(model.shape);
+}
+
+export async function fetchModel(
+  client: DataClient,
+  name: string,
+): Promise<ListedModel | undefined> {
+  const models = await fetchModels(client);
+  return (
+    models.find(({ declaredAs }) => declaredAs === name) ??
+    models.find(({ shape }) => shape.name === name)
+  );
 }
 
 /** Returns a question that names the model that `name` is probably a misspelling of. */
@@ -51,4 +59,9 @@ export async function fetchModels(client: DataClient): Promise<readonly ListedMo
     models?: { models: readonly ListedModel[] };
   }>(`{ __typename ${newField('models', 'models')} }`, {});
   return catalog?.models ?? [];
+}
+
+/** Returns whether a shape from the `models` query has a field with a READ rule. */
+export function hasPrivateFields(shape: RecordShape | undefined): boolean {
+  return shape?.fields.some((field) => 'isPrivate' in field) ?? false;
 }

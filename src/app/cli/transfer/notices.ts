@@ -9,6 +9,8 @@ export type NoticeKind =
   | 'columns with mixed types'
   | 'duplicate keys'
   | 'members without a field'
+  | 'missing parents'
+  | 'subcollections'
   | 'unusual keys'
   | 'unusual values'
   | 'ignored expiry times'
@@ -27,15 +29,20 @@ export const maxPrintedPerKind = 10;
 export class Notices {
   readonly #counts = new Map<NoticeKind, number>();
   readonly #print: (text: string) => void;
+  readonly #locate: (line: number, message: Phrase) => string;
 
-  constructor(print: (text: string) => void) {
+  constructor(
+    print: (text: string) => void,
+    locate = (line: number, message: Phrase) => `Line ${line}: ${textOf(message)}`,
+  ) {
+    this.#locate = locate;
     this.#print = print;
   }
 
   readonly notify: Notify = (kind, line, message) => {
     const count = this.count(kind) + 1;
     this.#counts.set(kind, count);
-    if (count <= maxPrintedPerKind) this.#print(`Line ${line}: ${printable(textOf(message))}\n`);
+    if (count <= maxPrintedPerKind) this.#print(`${printable(this.#locate(line, message))}\n`);
   };
 
   /** Counts notices that come after the printed ones. */

@@ -13,11 +13,14 @@ import { dateOrders, type DateOrder } from './csv/dates.ts';
 import { csvRows, type CsvOptions } from './csv/rows.ts';
 import { FileError, decodeChunks, prepend, resolveEncoding, type PeekedText } from './decode.ts';
 import { decompressInput } from './decompress.ts';
+import { firestoreDocuments } from './json/firestore.ts';
+import { jsonObjects } from './json/object-splitter.ts';
 import { jsonRows, readObjects, requireExpiry, type JsonOptions } from './json/rows.ts';
 import { selectTable } from './json/select-table.ts';
 import type { Notify } from './notices.ts';
 import { checkRow, type Row } from './row.ts';
 import { TableChoice } from './tables.ts';
+import { ColumnFormats } from './typed/column-formats.ts';
 import { modelJsonRows, startsWithTable } from './typed/json-rows.ts';
 import type { ModelOptions } from './typed/model-table.ts';
 import { RowIds } from './typed/row-ids.ts';
@@ -42,10 +45,14 @@ const escapedJsonArray = /^\[\{.*\}, \\n \{"/;
 const modelFlags = ['time-zone', 'dst', 'null', 'list-separator', 'list-quotes'];
 
 /** Returns a reader that detects JSON or CSV from the first character, unless `--format` is set. */
-export function createRowReader(flags: Flags, ids = new RowIds()): RowReader {
+export function createRowReader(
+  flags: Flags,
+  ids = new RowIds(),
+  formats = new ColumnFormats(),
+): RowReader {
   const encodingName = stringFlag(flags, 'encoding');
   const encoding = encodingName === undefined ? undefined : resolveEncoding(encodingName);
-  const wrapping = choiceFlag(flags, 'unwrap', ['dynamodb', 'mongodb']);
+  const wrapping = choiceFlag(flags, 'unwrap', ['dynamodb', 'mongodb', 'firestore']);
   const csv = parseCsvOptions(flags);
   const typed = parseModelOptions(flags);
   const { format } = csv;
@@ -70,7 +77,7 @@ export function createRowReader(flags: Flags, ids = new RowIds()): RowReader {
       const read = isJson ? readJson : csvRows;
       const rows = shape
         ? ids.pass(shape, (nextId) =>
-            read(peeked, options, { ...options, ...typed, shape, nextId }),
+            read(peeked, options, { ...options, ...typed, shape, nextId, formats }),
           )
         : read(peeked, options, undefined);
       for await (const row of rows) {
@@ -95,8 +102,12 @@ function readJson(
   const hasTables =
     table !== undefined || (model && wrapping !== 'dynamodb' && startsWithTable(start, model));
   const objects = readObjects(
-    hasTables ? selectTable(text, new TableChoice(table, model?.shape.name)) : text,
-    options,
+    wrapping === 'firestore'
+      ? firestoreDocuments(start, text, model ?? options)
+      : jsonObjects(
+          hasTables ? selectTable(text, new TableChoice(table, model?.shape.name)) : text,
+        ),
+    model ?? options,
   );
   const rows = model ? modelJsonRows(objects, model) : jsonRows(objects, options);
   return expiryColumn === undefined ? rows : requireExpiry(rows, expiryColumn);

@@ -60,12 +60,26 @@ export function excerpt(text: string): string {
   return JSON.stringify(truncate(text, 40));
 }
 
-/** Adds a sentence that recommends an option of `quorate import`. A seed has no options, and omits the sentence. */
+/** Adds a sentence that recommends an option of `quorate import`. A seed and a revert omit it. */
 export function withOptionAdvice(problem: Phrase, advice: string): Phrase {
   return phrase`${problem}${marked('option', `. ${advice}`)}`;
+}
+
+export function withoutOptionAdvice(problem: Phrase): Phrase {
+  return replaceMarked(problem, 'option', () => '');
 }
 
 /** Quotes a column name for a suggested option, so that pasting it into a shell runs nothing. */
 export function shellQuote(name: string): string {
   return /^[\w.,-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+}
+
+/** Continues advice about `--key` if several columns look like references, as those of a join table do. */
+export function joinTableAdvice(columns: readonly string[]): string {
+  const references = columns
+    .map((name) => name.trim())
+    .filter((name) => /[ _]id$|.I[dD]$|^[AB]$/.test(name));
+  return references.length > 1
+    ? `, or --key ${shellQuote(references.join(','))} for a join table`
+    : '';
 }

@@ -10,8 +10,14 @@ export class TableChoice {
   /** The first names in the file, for the error message. */
   readonly #names: string[] = [];
   #chosen: string | undefined;
+  readonly #onName: ((name: string, line: number) => void) | undefined;
 
-  constructor(wanted: string | undefined, model: string | undefined) {
+  constructor(
+    wanted: string | undefined,
+    model: string | undefined,
+    onName?: (name: string, line: number) => void,
+  ) {
+    this.#onName = onName;
     this.#wanted = wanted;
     this.#model = model;
   }
@@ -19,7 +25,8 @@ export class TableChoice {
   /** Returns true for the table to import. Throws if it is the second that matches. */
   isChosen(name: string, line: number): boolean {
     if (this.#names.length < 100) this.#names.push(name);
-    if (!this.#matches(name)) return false;
+    this.#onName?.(name, line);
+    if (!this.matches(name)) return false;
     if (this.#chosen !== undefined)
       throw new FileError(
         line,
@@ -44,7 +51,7 @@ export class TableChoice {
     );
   }
 
-  #matches(name: string): boolean {
+  matches(name: string): boolean {
     const withoutSchema = name.slice(name.indexOf('.') + 1);
     if (this.#wanted !== undefined) return [name, withoutSchema].includes(this.#wanted);
     if (this.#model === undefined) return false;

@@ -16,13 +16,18 @@ export function retryDelay(error: Error): number {
 }
 
 /** Retries transient errors for up to a minute, so that a long transfer survives a gateway restart. */
-export async function retryTransient<T>(clock: Clock, request: () => Promise<T>): Promise<T> {
+export async function retryTransient<T>(
+  clock: Clock,
+  request: () => Promise<T>,
+  onRetry?: () => void,
+): Promise<T> {
   const deadlineMs = clock.monotonicMs() + retryTimeoutMs;
   for (;;) {
     try {
       return await request();
     } catch (error) {
       if (!isTransient(error) || clock.monotonicMs() > deadlineMs) throw error;
+      onRetry?.();
       await clock.sleep(retryDelay(error));
     }
   }

@@ -1,10 +1,11 @@
 /** Decides what a revert does with one key. It does no I/O. */
+import { textOf } from '../../../../base/errors.ts';
 import { memberTexts } from '../../../../base/json/source.ts';
 import { objectText } from '../../../../base/json/tree.ts';
 import type { RecordShape } from '../../../../data/models/model.ts';
-import { findMisfit, findRefusal } from '../../transfer/import/model-rows.ts';
+import { findValueProblem } from '../../transfer/import/model-rows.ts';
 import { isStored, type Version } from '../../transfer/import/versions.ts';
-import type { Row } from '../../transfer/row.ts';
+import { withoutOptionAdvice, type Row } from '../../transfer/row.ts';
 import { withoutStrayMembers } from '../../transfer/typed/stray-members.ts';
 import type { Candidate } from './saved-keys.ts';
 import type { Target } from './targets.ts';
@@ -95,7 +96,7 @@ export function findProblem(
     stored,
   }: { key: string; versions: readonly Version[]; stored: readonly Version[] },
 ): string | undefined {
-  const { shape, maxValueBytes, merges } = target;
+  const { maxValueBytes, merges } = target;
   const singleVersionReason = merges ? 'the keyspace now merges them' : target.singleVersionReason;
   if (versions.length > 1 && singleVersionReason !== undefined)
     return `The backup has ${versions.length} conflicting versions, and ${singleVersionReason}. Write one of them yourself; --values shows them.`;
@@ -104,12 +105,12 @@ export function findProblem(
     const bytes = Buffer.byteLength(json);
     if (bytes > maxValueBytes)
       return `Value is too large: ${bytes} bytes (limit ${maxValueBytes}).`;
-    const misfit = shape && findMisfit(shape, row, json);
-    if (misfit) return misfit.problem;
-    const refusal = findRefusal(target, { row, json, stored });
-    if (refusal && stored.length === 0) return refusal.problem;
-    if (refusal)
-      return `${refusal.problem} Another record has taken its ID. Delete that one, and revert again.`;
+    const error = findValueProblem(target, { row, json, stored });
+    if (!error) continue;
+    const problem = textOf(withoutOptionAdvice(error.markedProblem));
+    return findValueProblem(target, { row, json, stored: [] })
+      ? problem
+      : `${problem} Another record has taken its ID. Delete that one, and revert again.`;
   }
   return undefined;
 }

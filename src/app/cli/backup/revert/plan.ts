@@ -1,30 +1,24 @@
 import type { Spool } from '../../transfer/import/spool.ts';
-import { storedVersions, type Version } from '../../transfer/import/versions.ts';
+import { storedVersions } from '../../transfer/import/versions.ts';
 import { decide, findProblem, isNoop, type Action, type Policy } from './decide.ts';
 import type { RevertReport } from './report.ts';
 import type { Candidate } from './saved-keys.ts';
-import { inBatches, SpooledList } from './spooled-list.ts';
-import { idOf, parentsOf, type KeyRef, type Target, type Targets } from './targets.ts';
+import { inBatches, SpooledList } from '../../transfer/write/spooled-list.ts';
+import { idOf, type Change } from '../../transfer/write/change.ts';
+import { parentsOf } from '../../transfer/write/parents.ts';
+import type { Target, Targets } from './targets.ts';
 
-/** One key to write. */
-export interface Change extends KeyRef {
-  /** The position in the plan. */
-  readonly position: number;
+export interface PlannedChange extends Change {
   readonly action: Action;
-  /** Oldest first. Empty for a deletion. */
-  readonly versions: readonly Version[];
-  /** The state that the plan read. The write replaces it and nothing else. */
-  readonly stored: readonly Version[];
+  /** The context of `stored`. The write replaces that state and nothing else. */
   readonly context: string;
-  /** The IDs of the parents that must be restored first, because a cascade would otherwise undo the write. */
-  readonly deletedParents: readonly string[];
 }
 
 const keysPerRead = 100;
 
 /** The writes of a revert. All keys are read before the first is written. */
 export class Plan {
-  readonly changes: SpooledList<Change>;
+  readonly changes: SpooledList<PlannedChange>;
   /** The IDs of the parents that the planned values refer to. */
   readonly referenced = new Set<string>();
   /** The number of writes that discard a later write. */
@@ -48,35 +42,39 @@ export class Plan {
 
   async #addBatch(target: Target, batch: readonly Candidate[], policy: Policy): Promise<void> {
     const { keyspace, shape } = target;
-    const entries = await this.#targets.read(
+    const stateOf = await this.#targets.read(
       target,
       batch.map(({ key }) => key),
     );
-    const decided = batch.map((candidate, index) => {
+    const decided = batch.map((candidate) => {
       const { key } = candidate;
-      const state = entries[index]?.current;
-      if (!state) throw new Error(`The gateway returned no entry for ${idOf({ keyspace, key })}.`);
+      const state = stateOf(key);
       const stored = storedVersions(state);
       const decision = decide(candidate, stored, { ...policy, target });
-      const parents = decision.versions
-        .flatMap(({ json }) => parentsOf(shape, json))
-        .filter((parent) => idOf(parent) !== idOf({ keyspace, key }));
-      return { ...decision, keyspace, key, stored, context: state.context, parents };
+      return { ...decision, keyspace, key, stored, context: state.context };
     });
-    const deleted = await this.#targets.findDeleted(decided.flatMap(({ parents }) => parents));
-    for (const { parents, action, ...change } of decided) {
-      const deletedParents = parents.map(idOf).filter((id) => deleted.has(id));
-      const problem =
-        isNoop(action) && deletedParents.length === 0 ? undefined : findProblem(target, change);
-      const isAtRisk = deletedParents.length > 0 && change.versions.length === 1 && !problem;
+    const { cascades = [] } = shape ?? {};
+    const cascadingTo = (change: Change) =>
+      cascades.flatMap((link) => parentsOf(shape, link, change));
+    const deleted = await this.#targets.findDeleted(
+      decided.filter(({ action }) => isNoop(action)).flatMap(cascadingTo),
+    );
+    for (const { action, ...change } of decided) {
+      const isOrphan = cascadingTo(change).some((parent) => deleted.has(idOf(parent)));
+      const problem = isNoop(action) && !isOrphan ? undefined : findProblem(target, change);
+      const isAtRisk = isOrphan && change.versions.length === 1 && !problem;
       if (action === 'expired' || (isNoop(action) && !isAtRisk)) this.#report.add(change, action);
       else if (problem) this.#report.add(change, 'skipped', problem);
-      else {
-        if (action === 'replaced' || action === 'deleted') this.losses[action] += 1;
-        if (target.mode === 'last-write-wins') this.unconditional.add(keyspace);
-        for (const parent of parents) this.referenced.add(idOf(parent));
-        this.changes.push({ ...change, action, deletedParents, position: this.changes.length });
-      }
+      else this.#push({ ...change, action }, target);
     }
+  }
+
+  #push(change: PlannedChange, { mode, shape }: Target): void {
+    const { action, keyspace } = change;
+    if (action === 'replaced' || action === 'deleted') this.losses[action] += 1;
+    if (mode === 'last-write-wins') this.unconditional.add(keyspace);
+    for (const link of [...(shape?.cascades ?? []), ...(shape?.references ?? [])])
+      for (const parent of parentsOf(shape, link, change)) this.referenced.add(idOf(parent));
+    this.changes.push(change);
   }
 }

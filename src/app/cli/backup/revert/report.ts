@@ -8,7 +8,7 @@ import type { Version } from '../../transfer/import/versions.ts';
 import { oneLine } from '../../transfer/json/one-line.ts';
 import type { BackupSummary } from '../verify.ts';
 import { isNoop } from './decide.ts';
-import { idOf, type KeyRef } from './targets.ts';
+import { idOf, type KeyRef } from '../../transfer/write/change.ts';
 
 /** The results of a key, with the words that follow their counts. */
 const labels = {

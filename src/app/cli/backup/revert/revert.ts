@@ -17,8 +17,6 @@ import {
   type BackupSummary,
   type KeyspaceSummary,
 } from '../verify.ts';
-import { ChangeWriter } from './change-writer.ts';
-import { DryRun } from './dry-run.ts';
 import { Plan } from './plan.ts';
 import { RevertReport } from './report.ts';
 import {
@@ -213,7 +211,7 @@ function checkLossless({ losses: { replaced, deleted }, unconditional }: Plan): 
 async function applyPlan(
   plan: Plan,
   caller: Caller,
-  { flags, ctx, targets, report }: Revert,
+  { flags, ctx, targets, report, spool }: Revert,
 ): Promise<number> {
   const isDryRun = flags['dry-run'] === true;
   if (!isDryRun && flags['accept-loss'] !== true) checkLossless(plan);
@@ -221,7 +219,12 @@ async function applyPlan(
   const schedule = new Schedule(plan, {
     targets,
     report,
-    writer: isDryRun ? new DryRun(targets) : new ChangeWriter(targets, ctx),
+    command: 'revert',
+    destinationOf: targets.get,
+    spool,
+    clock: ctx.clock,
+    random: ctx.random,
+    warn: (message) => ctx.printErr(`Warning: ${message}\n`),
     isDryRun,
     allowsOrphans: flags['allow-orphans'] === true,
     seesAllModels: caller.keyspaces === null,

@@ -6,8 +6,10 @@ import { policies } from '../../../../data/metadata/policies.ts';
 import type { Spool } from '../../transfer/import/spool.ts';
 import { distinct, type Version } from '../../transfer/import/versions.ts';
 import { fromCellRecord, type BackupRecord } from '../records.ts';
-import { SpooledList } from './spooled-list.ts';
-import { idOf, parentsOf, type Target, type Targets } from './targets.ts';
+import { SpooledList } from '../../transfer/write/spooled-list.ts';
+import { idOf } from '../../transfer/write/change.ts';
+import { parentsOf } from '../../transfer/write/parents.ts';
+import type { Target, Targets } from './targets.ts';
 
 /** The keys that the command line names. */
 export interface Scope {
@@ -112,8 +114,10 @@ export function* candidatesOf(
   ancestors: ReadonlySet<string>,
 ): Generator<Candidate, void, void> {
   for (const saved of keys) {
-    const parents = (ancestors.size === 0 ? [] : saved.versions)
-      .flatMap(({ json }) => parentsOf(shape, json))
+    const parents = (ancestors.size === 0 ? [] : (shape?.cascades ?? []))
+      .flatMap((cascade) =>
+        parentsOf(shape, cascade, saved).map((parent) => ({ ...parent, cascade })),
+      )
       .filter((parent) => ancestors.has(idOf(parent)));
     const candidate = {
       ...saved,

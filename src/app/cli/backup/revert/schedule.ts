@@ -1,209 +1,234 @@
 import { forEachLimited } from '../../../../base/runtime/limiter.ts';
-import { transactionLimits } from '../../../../data/service/transactions/transaction-api.ts';
-import type { Duplicate } from '../../transfer/import/send-writes.ts';
-import type { Writer, ChangeOutcome } from './change-writer.ts';
-import { isNoop } from './decide.ts';
-import type { Change, Plan } from './plan.ts';
-import type { RevertReport } from './report.ts';
-import { inBatches } from './spooled-list.ts';
-import { idOf, type Targets } from './targets.ts';
+import type { Random } from '../../../../base/runtime/random.ts';
+import { FileError } from '../../transfer/decode.ts';
+import type { Version } from '../../transfer/import/versions.ts';
+import {
+  idOf,
+  type CheckContext,
+  type KeyRef,
+  type Need,
+  type Needs,
+} from '../../transfer/write/change.ts';
+import type { Write } from '../../transfer/write/send-writes.ts';
+import { inBatches, SpooledMap } from '../../transfer/write/spooled-list.ts';
+import { orderWrites, type WriteOrder } from '../../transfer/write/write-order.ts';
+import { writeAll } from '../../transfer/write/writer.ts';
+import { isNoop, toRow } from './decide.ts';
+import type { Plan, PlannedChange } from './plan.ts';
+import type { Result, RevertReport } from './report.ts';
+import type { Targets } from './targets.ts';
 
-export interface ScheduleOptions {
+export interface ScheduleOptions extends CheckContext {
   readonly targets: Targets;
   readonly report: RevertReport;
-  readonly writer: Writer;
+  readonly random: Random;
   readonly isDryRun: boolean;
-  readonly allowsOrphans: boolean;
   /** False if the credential cannot access all keyspaces, so that a model may have children that it cannot see. */
   readonly seesAllModels: boolean;
   readonly isStopped: () => boolean;
 }
 
-/** The reason why a change cannot be written until the key with the ID `on` has been. */
-type Wait = { readonly on: string } & (
-  | { readonly kind: 'child' }
-  | ({ readonly kind: 'duplicate' } & Duplicate)
-);
+/** One change, or those of a cycle. */
+interface Group {
+  readonly changes: readonly PlannedChange[];
+  readonly isAtomic?: boolean;
+}
+
+/** The result of a change that was not written. */
+interface Setback {
+  readonly result: Result;
+  readonly reason?: string;
+}
 
 const batchSize = 500;
 const maxConcurrentWrites = 32;
 
-/**
- * Applies a plan in passes. A child waits until its parents are restored, a deletion until the record has no children,
- * and a unique value until its holder has given it up. A change that is still waiting at the end is skipped.
- */
+/** Applies a plan in the order that its changes need. A change is skipped if one that it needs was not written. */
 export class Schedule {
   readonly #plan: Plan;
   readonly #options: ScheduleOptions;
-  /** By position in the plan. */
-  readonly #isFinished: Uint8Array;
-  readonly #waits = new Map<number, Wait>();
-  /** The keyspaces with `onDelete` relations, and the IDs of the keys that hold a wanted unique value. */
-  readonly #awaited: Set<string>;
-  /** The IDs of the written keys. To bound memory, it has only those that `#awaited` covers. */
-  readonly #written = new Set<string>();
-  #finished = 0;
-  #ignoresParents = false;
+  #needs: WriteOrder['needs'] = new Map();
+  /** The IDs of the unwritten keys that a change needs. */
+  #awaited = new Set<string>();
   #error: Error | undefined;
 
   constructor(plan: Plan, options: ScheduleOptions) {
     this.#plan = plan;
     this.#options = options;
-    this.#isFinished = new Uint8Array(plan.changes.length);
-    this.#awaited = new Set(options.targets.links.flatMap(({ parent, child }) => [parent, child]));
   }
 
   /** Reports every change exactly once, and returns the error that stopped the revert, if there was one. */
   async run(): Promise<Error | undefined> {
-    await this.#runPasses();
-    if (this.#options.allowsOrphans) {
-      this.#ignoresParents = true;
-      await this.#runPasses();
-    }
-    const { report } = this.#options;
-    for (const change of this.#unfinished())
-      if (isNoop(change.action)) report.add(change, change.action);
-      else if (this.#isStopped()) report.add(change, 'unwritten');
-      else report.add(change, 'skipped', this.#explain(change));
+    const { changes } = this.#plan;
+    const { needs, steps } = await orderWrites(changes, this.#options, [this.#childNeeds()]);
+    this.#needs = needs;
+    this.#awaited = new Set(needs.values().flatMap((all) => all.map(({ on }) => idOf(on))));
+    const waiting = new SpooledMap<PlannedChange>(this.#options.spool);
+    for (const change of changes) if (needs.has(idOf(change))) waiting.set(idOf(change), change);
+    await this.#writeStep(
+      Iterator.from(changes).flatMap((change) =>
+        needs.has(idOf(change)) ? [] : [{ changes: [change] }],
+      ),
+    );
+    for (const step of steps)
+      await this.#writeStep(
+        step.values().map(({ ids, isAtomic }) => ({ changes: waiting.getAll(ids), isAtomic })),
+      );
     return this.#error;
   }
 
-  async #runPasses(): Promise<void> {
-    for (let before = -1; before < this.#finished && !this.#isStopped();) {
-      before = this.#finished;
-      const ready = this.#unfinished().filter((change) => this.#isReady(change));
-      for (const batch of inBatches(ready, batchSize)) await this.#writeBatch(batch);
-      if (before === this.#finished) await this.#exchangeValues();
+  /** A deletion waits until the record has no children. */
+  async *#childNeeds(): Needs {
+    const { targets, isStopped } = this.#options;
+    const deletions = Iterator.from(this.#plan.changes).filter(
+      ({ action }) => action === 'deleted',
+    );
+    for (const batch of inBatches(deletions, maxConcurrentWrites)) {
+      if (isStopped()) return;
+      const found: [string, Need][] = [];
+      await forEachLimited(batch, maxConcurrentWrites, async (change) => {
+        for await (const child of targets.childrenOf(change))
+          found.push([idOf(change), childNeed(child)]);
+      });
+      yield* found;
     }
+  }
+
+  async #writeStep(groups: Iterable<Group>): Promise<void> {
+    for (const batch of inBatches(groups, batchSize)) {
+      const setbacks = new Map<PlannedChange, Setback | undefined>();
+      const stop = (error: unknown): Setback => {
+        this.#error ??= error as Error;
+        return { result: 'unwritten' };
+      };
+      await forEachLimited(batch, maxConcurrentWrites, async ({ changes, isAtomic }) => {
+        const refusal = await this.#check(changes).catch(stop);
+        const allowsOrphans = this.#options.allowsOrphans || changes.length > 1;
+        for (const part of isAtomic ? [changes] : changes.map((change) => [change])) {
+          const setback = refusal ?? (await this.#write(part, allowsOrphans).catch(stop));
+          for (const change of part) setbacks.set(change, setback);
+        }
+      });
+      for (const { changes } of batch)
+        for (const change of changes) this.#finish(change, setbacks.get(change));
+    }
+  }
+
+  #finish(change: PlannedChange, setback: Setback | undefined): void {
+    const { report } = this.#options;
+    if (!setback) this.#awaited.delete(idOf(change));
+    const isUntouched = setback?.result === 'skipped' || setback?.result === 'unwritten';
+    if (!setback || (isUntouched && isNoop(change.action))) report.add(change, change.action);
+    else report.add(change, setback.result, setback.reason);
   }
 
   #isStopped(): boolean {
     return this.#error !== undefined || this.#options.isStopped();
   }
 
-  #unfinished(): IteratorObject<Change> {
-    return Iterator.from(this.#plan.changes).filter(({ position }) => !this.#isFinished[position]);
+  async #check(group: Group['changes']): Promise<Setback | undefined> {
+    if (this.#isStopped()) return { result: 'unwritten' };
+    const ids = new Set(group.map(idOf));
+    for (const change of group) {
+      const problem = await this.#findProblem(change, ids);
+      const subject = group.length > 1 ? `It is in a cycle that stops at ${idOf(change)}. ` : '';
+      if (problem !== undefined) return { result: 'skipped', reason: subject + problem };
+    }
+    return undefined;
   }
 
-  #isReady({ position, action, deletedParents }: Change): boolean {
-    const wait = this.#waits.get(position);
-    if (wait && !this.#written.has(wait.on)) return false;
-    return (
-      (this.#ignoresParents && !isNoop(action)) ||
-      deletedParents.every((id) => this.#written.has(id))
-    );
+  async #findProblem(
+    change: PlannedChange,
+    group: ReadonlySet<string>,
+  ): Promise<string | undefined> {
+    const { targets, seesAllModels } = this.#options;
+    const unmet = this.#needs
+      .get(idOf(change))
+      ?.filter(({ isOptional }) => !isOptional || isNoop(change.action))
+      .find(
+        ({ on, isUnmet }) =>
+          isUnmet === true || (this.#awaited.has(idOf(on)) && !group.has(idOf(on))),
+      );
+    if (change.action !== 'deleted') return unmet?.problem;
+    if (!seesAllModels && (await targets.get(change.keyspace)).shape) return limitedCredential;
+    if (this.#plan.referenced.has(idOf(change))) return 'A reverted record refers to it.';
+    return unmet?.problem;
   }
 
-  async #writeBatch(batch: readonly Change[]): Promise<void> {
-    const results: [Change, ChangeOutcome][] = [];
-    await forEachLimited(batch, maxConcurrentWrites, async (change) => {
-      if (this.#isStopped()) return;
-      const result = await this.#attempt(change).catch((error: unknown): ChangeOutcome => ({
-        status: 'failed',
-        error: error as Error,
-        isUncertain: false,
-      }));
-      if (result?.status === 'failed') this.#error ??= result.error;
-      if (result?.status === 'duplicate') this.#waitForValue(change, result);
-      else if (result) results.push([change, result]);
+  /** A client may have added a child since the check. */
+  async #findNewChild(group: Group['changes']): Promise<KeyRef | undefined> {
+    for (const change of group.filter(({ action }) => action === 'deleted'))
+      for await (const child of this.#options.targets.childrenOf(change))
+        if (!group.map(idOf).includes(idOf(child))) return child;
+    return undefined;
+  }
+
+  async #write(group: Group['changes'], allowsOrphans: boolean): Promise<Setback | undefined> {
+    if (this.#options.isDryRun) return undefined;
+    if (this.#isStopped()) return { result: 'unwritten' };
+    const child = await this.#findNewChild(group);
+    if (child) return { result: 'skipped', reason: childNeed(child).problem };
+    const oldest = group.map((change) => this.#toWrite(change, change.versions[0], allowsOrphans));
+    const setback = await this.#send(await Promise.all(oldest));
+    const [change] = group;
+    if (setback || !change) return setback;
+    // These puts carry the plan's context, so they replace neither each other nor a client's write.
+    for (const version of change.versions.slice(1)) {
+      const write = await this.#toWrite(change, version, allowsOrphans);
+      const next = await this.#send([
+        { ...write, destination: { ...write.destination, mode: 'put' } },
+      ]);
+      if (next?.result === 'unwritten') return { result: 'unknown' };
+      if (next?.result === 'skipped')
+        return { ...next, reason: `Only some of its versions were written. ${next.reason}` };
+      if (next) return next;
+    }
+    return undefined;
+  }
+
+  async #send(writes: readonly Write[]): Promise<Setback | undefined> {
+    const { clock } = this.#options;
+    const ledger = await writeAll(writes, {
+      clock,
+      isAtomic: writes.length > 1,
+      hasOldReads: true,
     });
-    // The waits come first, so that a holder that this batch has written is remembered.
-    results.sort(([a], [b]) => a.position - b.position);
-    for (const [change, result] of results) this.#finish(change, result);
+    const [results, [error]] = [new Set(ledger.results.values()), ledger.errors];
+    if (error instanceof FileError && !results.has('unknown'))
+      return { result: 'skipped', reason: error.problem };
+    this.#error ??= error;
+    if (error) return { result: results.has('unknown') ? 'unknown' : 'unwritten' };
+    if (!results.has('conflicts')) return undefined;
+    const subject = writes.length > 1 ? 'It, or a key that must be written with it,' : 'It';
+    return { result: 'conflicts', reason: `${subject} was changed during the revert.` };
   }
 
-  /** Returns undefined if the change must wait. */
-  async #attempt(change: Change): Promise<ChangeOutcome | undefined> {
-    const { targets, writer, isDryRun, seesAllModels } = this.#options;
-    if (change.action === 'deleted') {
-      if (!seesAllModels && (await targets.get(change.keyspace)).shape)
-        return { status: 'refused', problem: limitedCredential };
-      if (this.#plan.referenced.has(idOf(change)))
-        return {
-          status: 'refused',
-          problem: 'A reverted record refers to it, so onDelete would change that record.',
-        };
-      for await (const child of targets.childrenOf(change)) {
-        const on = idOf(child);
-        if (on === idOf(change) || (isDryRun && this.#written.has(on))) continue;
-        this.#waits.set(change.position, { kind: 'child', on });
-        return undefined;
-      }
-    }
-    return writer.write(change);
+  async #toWrite(
+    change: PlannedChange,
+    version: Version | undefined,
+    allowsOrphans: boolean,
+  ): Promise<Write> {
+    const { keyspace, key, action, versions, stored, context } = change;
+    const keepsExpiry = action === 'relinked' || isNoop(action);
+    return {
+      destination: await this.#options.targets.get(keyspace),
+      row: toRow(key, versions),
+      version:
+        version && !keepsExpiry
+          ? version
+          : { json: version?.json ?? 'null', expiresAtMs: Infinity },
+      read: { context, stored, siblings: 0 },
+      allowsOrphans,
+      keepsExpiry,
+      keepsChildren: action === 'restored',
+      idempotencyKey: `revert-${this.#options.random.uuid()}`,
+    };
   }
+}
 
-  #waitForValue({ keyspace, position }: Change, duplicate: Duplicate): void {
-    const on = idOf({ keyspace, key: duplicate.existingKey ?? '' });
-    this.#awaited.add(on);
-    this.#waits.set(position, { ...duplicate, kind: 'duplicate', on });
-  }
-
-  #finish(change: Change, result: ChangeOutcome): void {
-    const { report } = this.#options;
-    const { position, keyspace, action } = change;
-    this.#isFinished[position] = 1;
-    this.#waits.delete(position);
-    this.#finished += 1;
-    if (result.status === 'refused') report.add(change, 'skipped', result.problem);
-    else if (result.status === 'failed')
-      report.add(change, result.isUncertain ? 'unknown' : 'unwritten');
-    else if (result.status !== 'written')
-      report.add(change, 'conflicts', 'It was changed during the revert.');
-    else {
-      report.add(change, action);
-      if (this.#awaited.has(keyspace) || this.#awaited.has(idOf(change)))
-        this.#written.add(idOf(change));
-    }
-  }
-
-  /** Writes each group of changes that wait for each other's unique values in one transaction. */
-  async #exchangeValues(): Promise<void> {
-    const blocked = new Map(
-      this.#unfinished()
-        .filter(({ position }) => this.#waits.get(position)?.kind === 'duplicate')
-        .map((change) => [idOf(change), change]),
-    );
-    for (const change of blocked.values())
-      if (!this.#isStopped()) await this.#exchange(change, blocked);
-  }
-
-  async #exchange(first: Change, blocked: ReadonlyMap<string, Change>): Promise<void> {
-    const group = new Set<Change>();
-    for (let id = idOf(first); this.#addHolders(group, id, blocked);) {
-      const result = await this.#options.writer.writeTogether([first, ...[...group].slice(1)]);
-      if (result.status === 'failed') this.#error ??= result.error;
-      if (result.status !== 'duplicate') {
-        for (const change of group) this.#finish(change, result);
-        return;
-      }
-      // Another index, or another element of a list, involves more keys.
-      id = idOf({ keyspace: first.keyspace, key: result.existingKey ?? '' });
-    }
-  }
-
-  /** Adds a change, the holder of its value, and so on. Returns true if that leads back into the group. */
-  #addHolders(group: Set<Change>, id: string, blocked: ReadonlyMap<string, Change>): boolean {
-    const { size } = group;
-    let next = blocked.get(id);
-    while (next && !group.has(next)) {
-      const wait = this.#waits.get(next.position);
-      if (!wait || group.size === transactionLimits.keys) return false;
-      group.add(next);
-      next = blocked.get(wait.on);
-    }
-    return next !== undefined && group.size > size;
-  }
-
-  #explain({ position, deletedParents }: Change): string {
-    const wait = this.#waits.get(position);
-    if (wait?.kind === 'child')
-      return `Deleting it would make onDelete change ${wait.on}, which still refers to it. Revert that record too, or delete this one yourself.`;
-    if (wait)
-      return `${wait.existingKey === undefined ? 'Another key' : wait.on} now has its value in unique index "${wait.index}". Change or delete that key, and revert again.`;
-    const parent = deletedParents.find((id) => !this.#written.has(id));
-    return `Its parent ${parent} is deleted, so onDelete would undo the write. Revert the parent too, or pass --allow-orphans if it has only expired.`;
-  }
+function childNeed(on: KeyRef): Need {
+  const problem = `Deleting it would make onDelete change ${idOf(on)}, which still refers to it. Revert that record too, or delete this one yourself.`;
+  return { on, problem, subject: 'onDelete' };
 }
 
 const limitedCredential =

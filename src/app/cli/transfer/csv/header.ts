@@ -2,7 +2,7 @@ import { truncate } from '../../output/printable.ts';
 import { isNamed } from '../columns.ts';
 import { FileError } from '../decode.ts';
 import type { Notify } from '../notices.ts';
-import { excerpt } from '../row.ts';
+import { excerpt, joinTableAdvice } from '../row.ts';
 import { firstRecords, type CsvRecord, type Dialect } from './records.ts';
 
 export interface HeaderOptions {
@@ -12,6 +12,8 @@ export interface HeaderOptions {
   readonly defaultKey: string;
   /** Returns true for the name of a column that can hold the key, or a part of it. */
   readonly isKey: (name: string) => boolean;
+  /** Returns true for a column that shows the header of a table without keys. */
+  readonly isField?: ((name: string) => boolean) | undefined;
   readonly headerLine?: number | undefined;
 }
 
@@ -28,7 +30,7 @@ const delimiters = [',', ';', '\t', '|'] as const;
  * above it as skipped, and rejects the file if those rows look like part of the table.
  */
 export function findHeader(start: string, options: HeaderOptions, notify: Notify): Header {
-  const { isKey, headerLine } = options;
+  const { isKey, isField, headerLine } = options;
   const attempts = delimiters.map((delimiter) => ({
     delimiter,
     records: firstRecords(start, { delimiter, isSpaced: false }, headerLine ?? maxRowsAbove),
@@ -42,6 +44,10 @@ export function findHeader(start: string, options: HeaderOptions, notify: Notify
   const rank = ({ line, cells }: CsvRecord): number =>
     cells.length + (line === 1 && cells.length > 1 ? start.length : 0);
   const [best] = candidates.toSorted((a, b) => rank(b.header) - rank(a.header));
+  // In a table without keys, a cell such as "key" in a later row is data.
+  const fieldsIn = ({ cells }: CsvRecord): number => (isField ? cells.filter(isField).length : 0);
+  if (isField && (!best || best.above.some((row) => fieldsIn(row) > fieldsIn(best.header))))
+    return findHeader(start, { ...options, isKey: isField, isField: undefined }, notify);
   if (!best)
     throw missingKeyColumn(
       attempts.flatMap(({ records }) => records.filter(isCandidate)),
@@ -125,9 +131,12 @@ function missingKeyColumn(records: readonly CsvRecord[], options: HeaderOptions)
   );
 }
 
-function noKeyColumn({ cells }: CsvRecord, { keyColumn, defaultKey }: HeaderOptions): string {
+export function noKeyColumn(
+  { cells }: Pick<CsvRecord, 'cells'>,
+  { keyColumn, defaultKey }: Pick<HeaderOptions, 'keyColumn' | 'defaultKey'>,
+): string {
   const names = truncate(cells.map((name) => `"${name.trim()}"`).join(', '), 200);
   return keyColumn === undefined
-    ? `no column is named "${defaultKey}"; found ${names}. Pass --key COLUMN to choose the key column`
+    ? `no column is named "${defaultKey}"; found ${names}. Pass --key COLUMN to choose the key column${joinTableAdvice(cells)}`
     : `the --key column "${keyColumn}" does not exist; found ${names}`;
 }

@@ -4,7 +4,7 @@ import { FileError, prepend, type PeekedText } from '../decode.ts';
 import type { Notify } from '../notices.ts';
 import { TableChoice } from '../tables.ts';
 import { isModelTable } from '../typed/csv-rows.ts';
-import { identifiesRows, type ModelOptions } from '../typed/model-table.ts';
+import { fillsField, identifiesRows, type ModelOptions } from '../typed/model-table.ts';
 import { checkedForCopy, copyRecords, dumpRecords, isDump, looksLikeCopy } from './copy.ts';
 import { findDialect, findHeader } from './header.ts';
 import type { Syntax } from './origin.ts';
@@ -79,6 +79,7 @@ function locateTable(
     headerLine,
     defaultKey: model ? 'id' : 'key',
     isKey: (name: string) => isKey(name, keyColumn, model),
+    isField: model && ((name: string) => fillsField(name, model)),
   };
   const { line, ...dialect } = findHeader(start, search, notify);
   return { line, text: fromLine(line), dialect };

@@ -20,6 +20,7 @@ import { estimateNumber } from '../typed/numbers.ts';
 import { cellToJson, unescapeFormula, type CellFormat } from './cells.ts';
 import { createTypeCheck } from './column-types.ts';
 import { CellError, type DateOrder } from './dates.ts';
+import { noKeyColumn } from './header.ts';
 import { openTable, type LayoutOptions, type OpenTable } from './open-table.ts';
 import { createUnescaper, isKeyValueExport, originOf } from './origin.ts';
 import type { CsvRecord } from './records.ts';
@@ -142,6 +143,8 @@ class Table {
     const names = header.cells.map((cell) => cell.trim());
     const indexOf = (name: string): number => indexOfColumn(names, name);
     const keyNames = keyColumns(keyColumn ?? 'key', (name) => indexOf(name) >= 0);
+    if (keyColumn === undefined && indexOf('key') < 0)
+      throw new FileError(header.line, noKeyColumn(header, { keyColumn, defaultKey: 'key' }));
     checkExist(names, header.line, {
       key: keyNames,
       ignore: options.ignored,

@@ -2,6 +2,7 @@
 import { memberTexts } from '../../../../base/json/source.ts';
 import { objectText } from '../../../../base/json/tree.ts';
 import type { Field, RecordShape } from '../../../../data/models/model.ts';
+import { toCurrentForm } from '../../../../data/models/stored-forms.ts';
 import { exactExpiry, exportedExpiry } from '../columns.ts';
 import { fitsCsv, toTextCell } from '../csv/cells.ts';
 import { oneLine } from '../json/one-line.ts';
@@ -72,7 +73,11 @@ function readFields(shape: RecordShape, { value }: StoredVersion): (field: Field
     valueWithCurrentNames(
       shape,
       field.type,
-      members.get(memberName(field)) ?? field.defaultValue ?? 'null',
+      toCurrentForm(
+        shape,
+        members.get(memberName(field)) ?? field.defaultValue ?? 'null',
+        field.type,
+      ),
     );
 }
 

@@ -19,7 +19,8 @@ import { scanPages } from '../../data/range.ts';
 import { exitCodes } from '../../exit-codes.ts';
 import { checkOutputFile } from '../../file-paths.ts';
 import { formatQuantity, createProgressLine } from '../../output/progress.ts';
-import { fetchShape, suggestModel } from '../model-shape.ts';
+import { fetchRole } from '../import/destination.ts';
+import { fetchShape, hasPrivateFields, suggestModel } from '../model-shape.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { chooseFormat } from './choose-format.ts';
 import { withoutReusedNames } from './reused-names.ts';
@@ -37,6 +38,7 @@ export async function exportCommand(
   const encode = (text: string): Buffer => (isGzip ? gzipSync(text) : Buffer.from(text));
   const client = createRetryingClient(flags, ctx);
   const { keyspace, model, shape } = await resolveSource(flags, client, source);
+  await warnAboutHiddenFields(model, client, ctx);
   const prune = withoutReusedNames(model);
   const format = formatFor(shape);
   const isResumed = flags['resume'] === true;
@@ -200,4 +202,15 @@ function writeChunk(stream: Writable, data: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     stream.write(data, (error) => (error ? reject(stream.errored ?? error) : resolve()));
   });
+}
+
+async function warnAboutHiddenFields(
+  model: RecordShape | undefined,
+  client: DataClient,
+  { printErr }: CliContext,
+): Promise<void> {
+  if (hasPrivateFields(model) && (await fetchRole(client)) === 'USER')
+    printErr(
+      'Warning: fields that are hidden from this user are exported as null, so importing the file would erase them. Use an API key for a complete export.\n',
+    );
 }

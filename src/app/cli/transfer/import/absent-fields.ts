@@ -61,11 +61,11 @@ function startsWith(path: FieldPath, prefix: FieldPath): boolean {
 }
 
 /** Returns a row with the stored values of its `keptFields`. Throws if the stored versions disagree about them. */
-export function withKeptFields(
-  row: Row,
+export function withKeptFields<T extends Row>(
+  row: T,
   stored: readonly { readonly json: string }[],
   shape: RecordShape | undefined,
-): Row {
+): T {
   const { keptFields, versions } = row;
   const [given] = versions;
   if (!shape || !keptFields || given === undefined) return row;
@@ -85,7 +85,11 @@ export function withKeptFields(
 function keep(given: string, stored: string, [field, ...rest]: FieldPath): string {
   if (!field) return stored;
   const name = memberName(field);
-  const storedMember = stored.startsWith('{') ? memberTexts(stored).get(name) : undefined;
+  // `given` has the default of a new record, but a missing member reads as the earlier one.
+  const implied = field.newDefault === undefined ? undefined : (field.defaultValue ?? 'null');
+  const storedMember = stored.startsWith('{')
+    ? (memberTexts(stored).get(name) ?? implied)
+    : undefined;
   if (storedMember === undefined || (given === 'null' && storedMember === 'null')) return given;
   const members = new Map(given === 'null' ? [] : memberTexts(given));
   const givenMember = members.get(name) ?? 'null';

@@ -21,27 +21,28 @@ const itemBytes = 200;
 const searchableWeight = 32;
 
 /**
- * Groups rows into batches. A row for whose index `isLeftOut` returns true is counted, but not included. A row for which
+ * Groups rows into batches. A row for which `isLeftOut` returns true is counted, but not included. A row for which
  * `mustWait` returns true starts a batch that waits.
  */
 export async function* splitIntoBatches<T extends Row>(
-  rows: AsyncIterable<T>,
-  isLeftOut: (index: number) => boolean = () => false,
-  mustWait: (row: T) => boolean = () => false,
+  rows: AsyncIterable<T> | Iterable<T>,
+  isLeftOut: (index: number, row: T) => boolean = () => false,
+  mustWait: (row: T, previous: T) => boolean = () => false,
   shape?: RecordShape,
 ): AsyncGenerator<Batch<T>, void, void> {
   let batch: T[] = [];
   let [writes, bytes, startRow, count] = [0, 0, 0, 0];
   let waits = false;
   for await (const row of rows) {
-    if (isLeftOut(count++)) continue;
+    if (isLeftOut(count++, row)) continue;
     const size = row.versions.reduce(
       (sum, json) =>
         sum + Buffer.byteLength(json) + itemBytes + searchableWeight * searchableChars(shape, json),
       Buffer.byteLength(row.key),
     );
     const isFull = writes + row.versions.length > maxWrites || bytes + size > maxBytes;
-    const isDependent = mustWait(row);
+    const previous = batch.at(-1);
+    const isDependent = previous !== undefined && mustWait(row, previous);
     if (batch.length > 0 && (isFull || isDependent)) {
       yield { rows: batch, startRow, endRow: count - 1, waits };
       [batch, waits] = [[], isDependent];

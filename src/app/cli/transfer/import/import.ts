@@ -8,12 +8,13 @@ import { formatCount, formatQuantity, createProgressLine } from '../../output/pr
 import { Notices, type Notify } from '../notices.ts';
 import { choiceFlag, createRowReader } from '../row-reader.ts';
 import type { Row } from '../row.ts';
+import { ColumnFormats } from '../typed/column-formats.ts';
 import { RowIds } from '../typed/row-ids.ts';
+import type { WriteOrder } from '../write/write-order.ts';
 import { AbsentFields } from './absent-fields.ts';
-import { splitIntoBatches } from './batches.ts';
-import { checkFile, type CheckedFile } from './check-file.ts';
-import { DeletedParents } from './deleted-parents.ts';
-import { resolveDestination, type Destination } from './destination.ts';
+import { checkRows, orderRows, type CheckedTable, type CheckOptions } from './check-file.ts';
+import { cacheDestinations, resolveDestination } from './destination.ts';
+import { ProblemsError } from './problems.ts';
 import { openSource } from './source.ts';
 import { Spool } from './spool.ts';
 import { storeRows, type Progress } from './store-rows.ts';
@@ -30,91 +31,101 @@ export async function importCommand(
   const source = openSource(file, ctx, spool);
   const givenImportId = stringFlag(flags, 'import-id');
   const ids = new RowIds(givenImportId);
-  const read = createRowReader(flags, ids);
+  const formats = new ColumnFormats();
+  const read = createRowReader(flags, ids, formats);
   const destination = await resolveDestination(createDataClient(flags, ctx), keyspace);
   const { shape, client } = destination;
   const display = createProgressLine(ctx);
-  const notices = new Notices((text) => {
+  const printed = new Set<string>();
+  const printOnce = (text: string): void => {
     display.clear();
-    ctx.printErr(text);
-  });
+    if (!printed.has(text)) ctx.printErr(text);
+    printed.add(text);
+  };
   const absent = shape && flags['replace'] !== true ? new AbsentFields(shape) : undefined;
   const readRows = (notify?: Notify): AsyncIterable<Row> => {
     const rows = read(source(), notify, shape);
     return skipRows(skip, absent?.mark(rows) ?? rows);
   };
-  const checksParents = shape?.cascades && flags['allow-orphans'] !== true;
-  const newParents = () =>
-    checksParents ? new DeletedParents(shape, client, ctx.clock) : undefined;
-  const parents = newParents();
-  const check = (to: Notices, deletedParents: DeletedParents | undefined): Promise<CheckedFile> =>
-    checkFile(readRows(to.notify), {
-      destination,
-      rejectsDuplicates: duplicates === 'reject',
-      parents: deletedParents,
-      spool,
-      clock: ctx.clock,
-      notices: to,
-      onProgress: (rows) => display.show({ rows }),
-    }).finally(() => display.clear());
+  const options = {
+    command: 'import' as const,
+    destinationOf: cacheDestinations(ctx.clock, (name) => resolveDestination(client, name)),
+    allowsOrphans: flags['allow-orphans'] === true,
+    rejectsDuplicates: duplicates === 'reject',
+    spool,
+    clock: ctx.clock,
+    notices: new Notices(printOnce),
+    warn: (message: string) => printOnce(`Warning: ${message}\n`),
+    onProgress: (rows: number) => display.show({ rows }),
+  };
+  const check = async (): Promise<CheckedTable> => {
+    const { notify } = (options.notices = new Notices(printOnce));
+    const [table] = await checkRows(
+      [{ destination, rows: () => readRows(notify) }],
+      options,
+    ).finally(() => display.clear());
+    return { ...(table as CheckedTable), rows: readRows };
+  };
   try {
     // Reading is much faster than writing, so a first pass finds all file errors, including a bad gzip checksum, before
-    // any write.
-    const checked = await check(notices, parents);
+    // any write. That pass also learns the format of each column, which the cells above the evidence need.
+    const first = await check().catch((error: unknown) => {
+      if (!(error instanceof ProblemsError && error.isComplete && formats.hasChanged)) throw error;
+    });
+    if (formats.hasChanged) ids.reset();
+    let checked = first && !formats.hasChanged ? first : await check();
     const { importId } = ids;
     const hasNewIds = importId !== undefined && importId !== givenImportId;
     if (hasNewIds) ctx.printErr(`${generatedIdsNotice} ${importIdAdvice(importId)}\n`);
     // Rows were checked without their final IDs, or as if they kept a field that a later row names.
-    if (hasNewIds || absent?.hasShrunk) await check(new Notices(() => undefined), newParents());
+    if (hasNewIds || absent?.hasShrunk) checked = await check();
+    const order = await orderRows([checked], options);
     if (flags['dry-run'] === true) {
-      ctx.print(formatCheck(checked, notices, isHumanOutput(flags, ctx)));
+      ctx.print(formatCheck(checked, options.notices, isHumanOutput(flags, ctx)));
       return exitCodes.ok;
     }
-    const pass = { rows: readRows(), checked, parents, skip, destination, notices, importId };
-    return await writeFile(pass, flags, ctx);
+    return await writeFile({ checked, order, skip, options, importId }, flags, ctx);
   } finally {
-    notices.printTotals();
+    options.notices.printTotals();
     spool.close();
   }
 }
 
 interface WritePass {
-  readonly rows: AsyncIterable<Row>;
-  readonly checked: CheckedFile;
-  readonly parents: DeletedParents | undefined;
+  readonly checked: CheckedTable;
+  readonly order: WriteOrder;
   readonly skip: number;
-  readonly destination: Destination;
-  readonly notices: Notices;
+  readonly options: CheckOptions;
   readonly importId: string | undefined;
 }
 
 /** Writes the rows and reports the counts, also if it fails or is interrupted. Returns the exit code. */
 async function writeFile(
-  { rows, checked, parents, skip, destination, notices, importId }: WritePass,
+  { checked, order, skip, options, importId }: WritePass,
   flags: Flags,
   ctx: CliContext,
 ): Promise<number> {
-  const { clock, random, printErr } = ctx;
+  const { random, printErr } = ctx;
+  const { notices } = options;
+  const { destination } = checked;
   const display = createProgressLine(ctx);
   const stop = stopOnInterrupt();
-  // The bytes read would overstate the progress, because reading runs far ahead of writing.
-  const onProgress = ({ finishedRows }: Progress): void =>
-    display.show({ rows: finishedRows, done: finishedRows / checked.rows });
-  const clearsExpiry = flags['clear-expiry'] === true;
-  const { error, ...progress } = await storeRows(
-    splitIntoBatches(
-      rows,
-      checked.duplicates.isSuperseded,
-      (row) => parents?.mustWait(row) ?? false,
-      destination.shape,
-    ),
-    { ...destination, clearsExpiry, clock, random, notify: notices.notify },
-    { isStopped: stop.isStopped, onProgress },
-  ).finally(stop.dispose);
+  const { error, ...progress } = await storeRows([checked], order, {
+    ...options,
+    random,
+    clearsExpiry: flags['clear-expiry'] === true,
+    notify: notices.notify,
+    isStopped: stop.isStopped,
+    // The bytes read would overstate the progress, because reading runs far ahead of writing.
+    onProgress({ finishedRows, written, kept }) {
+      const rows = Math.max(finishedRows, written + kept);
+      display.show({ rows, done: rows / checked.count });
+    },
+  }).finally(stop.dispose);
   display.clear();
   const { written, kept, expired, conflicts, unknown, finishedRows } = progress;
   const replaced = checked.duplicates.count;
-  const unwritten = checked.rows - replaced - written - kept - expired - conflicts - unknown;
+  const unwritten = checked.count - replaced - written - kept - expired - conflicts - unknown;
   const summary = {
     ...progress,
     replaced,
@@ -149,7 +160,11 @@ const conflictAdvice =
 const lastWriteWinsNotice =
   'This keyspace is LAST_WRITE_WINS: if another client wrote one of these keys at the same moment, only the later write is kept.\n';
 
-function formatCheck({ rows, duplicates }: CheckedFile, notices: Notices, isText: boolean): string {
+function formatCheck(
+  { count: rows, duplicates }: CheckedTable,
+  notices: Notices,
+  isText: boolean,
+): string {
   if (isText) return `Checked ${formatQuantity(rows, 'row')}. Nothing was written.\n`;
   const skipped = notices.count('skipped rows');
   return `${JSON.stringify({ checked: rows, replaced: duplicates.count, skipped })}\n`;

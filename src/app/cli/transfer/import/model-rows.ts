@@ -3,6 +3,8 @@ import { StoreError } from '../../../../base/errors.ts';
 import { sameJson } from '../../../../base/json/equal.ts';
 import { memberTexts } from '../../../../base/json/source.ts';
 import { elementsOf, objectText } from '../../../../base/json/tree.ts';
+import { currentName } from '../../../../data/models/current-names.ts';
+import { derivedId } from '../../../../data/models/derived-id.ts';
 import type { RecordShape } from '../../../../data/models/model.ts';
 import { prefixOfRecord } from '../../../../data/models/partition.ts';
 import { checkRecord } from '../../../../data/models/validation/check-record.ts';
@@ -12,10 +14,14 @@ import {
   checkReplacement,
   completeRecord,
 } from '../../../../data/service/records/protected-write.ts';
+import { unindexableValue } from '../../../../data/service/unique/unique-errors.ts';
+import { parseValue } from '../../../../replication/indexing/encoding.ts';
+import { uniqueTermsOf } from '../../../../replication/indexing/terms.ts';
 import { FileError } from '../decode.ts';
-import { withOptionAdvice, type Row } from '../row.ts';
+import { excerpt, withOptionAdvice, type Row } from '../row.ts';
 import { withoutStrayMembers } from '../typed/stray-members.ts';
 import type { Destination } from './destination.ts';
+import { everyRow } from './problems.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
 
 /** Returns whether `json` differs from the stored record only in its spelling, in removed fields, or in what the gateway sets. */
@@ -44,6 +50,8 @@ function normalize({ fields }: RecordShape, json: string): string {
 export function findMisfit(shape: RecordShape, row: Row, json: string): FileError | undefined {
   try {
     checkRecord(shape, completeRecord(shape, json, { before: undefined, sub: 'any', nowMs: 0 }));
+    const id = derivedId(shape, json) ?? row.key;
+    if (id !== row.key) return notDerivedError(shape, row, id);
     const prefix = prefixOfRecord(shape, json);
     if (row.key.startsWith(prefix)) return undefined;
     const problem = `the ID must start with "${prefix}", the prefix of the record's partition. Use that prefix, or leave the ID out`;
@@ -56,13 +64,41 @@ export function findMisfit(shape: RecordShape, row: Row, json: string): FileErro
   }
 }
 
-/** Returns whether `findRefusal` can refuse a row of this model. */
-export function dependsOnStored({ fields }: RecordShape): boolean {
-  return fields.some(({ isImmutable }) => isImmutable);
+function notDerivedError(
+  { fields, derivedFrom }: RecordShape,
+  { line, key }: Row,
+  id: string,
+): FileError {
+  const names = fields
+    .filter(({ name }) => derivedFrom?.includes(name))
+    .map((field) => `"${currentName(field)}"`);
+  const problem = `the ID is derived from ${names.join(' and ')}, so it must be "${id}" or be left out; got ${excerpt(key)}`;
+  const advice =
+    'Pass --ignore id to give every row its derived ID, and then update any references to the old IDs';
+  return new FileError(line, withOptionAdvice(problem, advice), everyRow);
+}
+
+/** Returns the error for a value that the keyspace refuses, whatever the other keys hold. */
+export function findValueProblem(
+  destination: Destination,
+  write: { row: Row; json: string; stored: readonly { readonly json: string }[] },
+): FileError | undefined {
+  const { keyspace, shape, uniqueIndexes } = destination;
+  const { row, json } = write;
+  const problem = (shape && findMisfit(shape, row, json)) ?? findRefusal(destination, write);
+  if (problem) return problem;
+  for (const index of uniqueIndexes)
+    for (const term of uniqueTermsOf(index, parseValue(json)))
+      if (typeof term !== 'string')
+        return toFileError(
+          row,
+          unindexableValue({ keyspace, key: row.key, index: index.name, ...term }),
+        );
+  return undefined;
 }
 
 /** Returns the error for a row that would change an immutable field, or create a record without its author. */
-export function findRefusal(
+function findRefusal(
   { shape, isUser }: Destination,
   { row, json, stored }: { row: Row; json: string; stored: readonly { readonly json: string }[] },
 ): FileError | undefined {

@@ -4,6 +4,8 @@ import { FileError } from '../decode.ts';
 const maxListed = 20;
 /** One wrong column can fail every row, and must not hide the problems of the others. */
 const maxListedPerColumn = 3;
+/** The column of a problem that one option solves for all rows. It is reported once. */
+export const everyRow = '(every row)';
 
 /** Collects the problems of a file, so that one run reports them together. It keeps the first and counts the rest. */
 export class Problems {
@@ -17,6 +19,7 @@ export class Problems {
   add(error: FileError): void {
     const { column } = error;
     const alike = this.#listed.filter((other) => column !== undefined && other.column === column);
+    if (column === everyRow && alike.length > 0) return;
     if (this.#listed.length < maxListed && alike.length < maxListedPerColumn)
       this.#listed.push(error);
     this.#count += 1;
@@ -47,6 +50,8 @@ export class Problems {
 export class ProblemsError extends Error {
   readonly listed: readonly FileError[];
   readonly unlisted: number;
+  /** False if the file could not be read to its end. */
+  isComplete = true;
 
   constructor(listed: readonly FileError[], unlisted: number, closing: readonly string[]) {
     const lines = listed.map(({ message }) => message);

@@ -3,22 +3,21 @@ import type { Clock } from '../../../../base/runtime/clock.ts';
 import type { Random } from '../../../../base/runtime/random.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt, withOptionAdvice, type Row } from '../row.ts';
-import { readKeys, type StoredState } from '../stored-keys.ts';
-import { retryTimeoutMs, retryTransient, retryDelay } from '../transient-errors.ts';
+import { readStates, type StoredState } from '../stored-keys.ts';
+import type { Write } from '../write/send-writes.ts';
+import { writeAll, type Ledger } from '../write/writer.ts';
 import { withKeptFields } from './absent-fields.ts';
-import type { Batch } from './batches.ts';
 import type { Destination } from './destination.ts';
-import { sendWrites, type Failure, type Outcome, type Write } from './send-writes.ts';
-import {
-  isStored,
-  latestExpiry,
-  liveVersions,
-  storedVersions,
-  ttlOf,
-  type Version,
-} from './versions.ts';
+import { isStored, latestExpiry, liveVersions, storedVersions, type Version } from './versions.ts';
 
-export interface StoreContext extends Destination {
+export interface PlacedRow extends Row {
+  readonly destination: Destination;
+}
+
+export interface StoreContext {
+  readonly allowsOrphans: boolean;
+  /** If true, the rows are one transaction. Otherwise they must have the same destination. */
+  readonly isAtomic?: boolean;
   /** From `--clear-expiry`: a row without an expiry removes the key's expiry instead of keeping it. */
   readonly clearsExpiry: boolean;
   readonly clock: Clock;
@@ -42,50 +41,39 @@ export interface Counts {
 
 export const noCounts: Counts = { written: 0, kept: 0, expired: 0, conflicts: 0, unknown: 0 };
 
-/** The latest result of each write, and the errors that stop the import. */
-interface Ledger {
-  readonly results: Map<Version, Exclude<keyof Counts, 'expired'>>;
-  readonly errors: Error[];
-}
-
-/** An unfinished write. `isUncertain` is true if an earlier attempt may have been applied. */
-interface Pending extends Write {
-  readonly isUncertain: boolean;
-}
-
-/** Attempts to make even if the gateway's `retryAfterMs` exceeds the retry timeout. */
-const minAttempts = 3;
-
 /**
  * Makes the keys of a batch match the file. Each key is read once and, if it differs, written with the context of that
- * read. A retry reuses the context and the idempotency key, so it is applied once and never replaces another client's
- * write. Never rejects: after an error, the counts cover what has happened so far.
+ * read. Never rejects: after an error, the counts cover what has happened so far.
  */
 export async function storeBatch(
-  batch: Batch,
+  rows: readonly PlacedRow[],
   context: StoreContext,
 ): Promise<{ readonly counts: Counts; readonly errors: readonly Error[] }> {
-  const ledger: Ledger = { results: new Map(), errors: [] };
   const counts = { ...noCounts };
-  let writesByRow: (readonly Pending[])[] = [];
+  const writesByRow: (readonly Write[])[] = [];
   try {
     const nowMs = context.clock.nowMs();
-    const live = batch.rows.filter((row) => liveVersions(row, context, nowMs).length > 0);
-    counts.expired = batch.rows.length - live.length;
-    const stateOf = await read(
-      live.map(({ key }) => key),
-      context,
-    );
-    writesByRow = live.map((row) => {
-      const state = stateOf(row.key);
-      // The kept values come from the read whose context the write carries.
-      const whole = withKeptFields(row, storedVersions(state), context.shape);
-      return planWrites(whole, liveVersions(whole, context, nowMs), state, context);
-    });
-    await writeAll(writesByRow.flat(), ledger, context);
+    const live = rows.filter((row) => liveVersions(row, row.destination, nowMs).length > 0);
+    counts.expired = rows.length - live.length;
+    for (const [destination, group] of Map.groupBy(live, (row) => row.destination)) {
+      const stateOf = await readStates(
+        group.map(({ key }) => key),
+        destination,
+        context,
+      );
+      for (const row of group) {
+        const state = stateOf(row.key);
+        // The kept values come from the read whose context the write carries.
+        const whole = withKeptFields(row, storedVersions(state), destination.shape);
+        writesByRow.push(
+          planWrites(whole, liveVersions(whole, destination, nowMs), state, context),
+        );
+      }
+    }
   } catch (error) {
-    ledger.errors.push(error as Error);
+    return { counts, errors: [error as Error] };
   }
+  const ledger = await writeAll(writesByRow.flat(), context);
   for (const writes of writesByRow) {
     const result = resultOfRow(writes, ledger);
     if (result) counts[result] += 1;
@@ -101,36 +89,21 @@ function resultOfRow(writes: readonly Write[], ledger: Ledger): keyof Counts | u
   );
 }
 
-async function read(
-  keys: readonly string[],
-  context: StoreContext,
-): Promise<(key: string) => StoredState> {
-  const attempt = () =>
-    readKeys(keys, context).catch((error: unknown) => {
-      context.onRejected();
-      throw error;
-    });
-  const entries = keys.length === 0 ? [] : await retryTransient(context.clock, attempt);
-  const states = new Map(entries.map(({ key, current }) => [key, current]));
-  return (key) => {
-    const state = states.get(key);
-    if (!state) throw new Error(`The gateway returned no entry for the key ${excerpt(key)}.`);
-    return state;
-  };
-}
-
 /** Returns the writes for one row: none if the key matches it, otherwise one for each version. */
 function planWrites(
-  row: Row,
+  row: PlacedRow,
   versions: readonly Version[],
   read: StoredState,
   context: StoreContext,
-): readonly Pending[] {
+): readonly Write[] {
+  const { destination } = row;
   const stored = storedVersions(read);
   const storedExpiry = latestExpiry(stored);
   // With a default TTL, a write renews the expiry instead of removing it.
   const wouldRemove =
-    Number.isFinite(storedExpiry) && latestExpiry(versions) === Infinity && !context.hasDefaultTtl;
+    Number.isFinite(storedExpiry) &&
+    latestExpiry(versions) === Infinity &&
+    !destination.hasDefaultTtl;
   const keepsExpiry =
     wouldRemove && !row.isPermanent && row.versions.length === 1 && !context.clearsExpiry;
   if (wouldRemove) {
@@ -153,136 +126,14 @@ function planWrites(
   const wanted = keepsExpiry
     ? versions.map(({ json }) => ({ json, expiresAtMs: storedExpiry }))
     : versions;
-  if (isStored(wanted, stored, context)) return [];
+  if (isStored(wanted, stored, destination)) return [];
   return wanted.map((version) => ({
     row,
     version,
-    read,
+    destination,
+    read: { context: read.context, stored, siblings: read.siblings.length },
+    allowsOrphans: context.allowsOrphans,
     keepsExpiry,
-    ttlSeconds: undefined,
     idempotencyKey: `import-${context.random.uuid()}`,
-    isUncertain: false,
   }));
-}
-
-/** Retries until every write has an outcome. Throws after a minute without progress. */
-async function writeAll(
-  writes: readonly Pending[],
-  ledger: Ledger,
-  context: StoreContext,
-): Promise<void> {
-  const { clock } = context;
-  let pending = writes;
-  let [deadlineMs, attempts] = [clock.monotonicMs() + retryTimeoutMs, 0];
-  while (pending.length > 0) {
-    const { remaining, failure } = await attemptAll(pending, ledger, context);
-    if (remaining.length < pending.length)
-      [deadlineMs, attempts] = [clock.monotonicMs() + retryTimeoutMs, 0];
-    if (!failure || remaining.length === 0) break;
-    if (++attempts >= minAttempts && clock.monotonicMs() > deadlineMs) throw failure.reason;
-    context.onRejected();
-    await clock.sleep(retryDelay(failure.reason));
-    pending =
-      context.mode === 'last-write-wins'
-        ? await withoutChanged(remaining, ledger, context)
-        : remaining;
-  }
-}
-
-async function attemptAll(
-  pending: readonly Pending[],
-  ledger: Ledger,
-  context: StoreContext,
-): Promise<{ readonly remaining: readonly Pending[]; readonly failure: Failure | undefined }> {
-  const nowMs = context.clock.nowMs();
-  const writes = pending.map((write) =>
-    write.isUncertain ? write : { ...write, ttlSeconds: ttlOf(write.version, nowMs) },
-  );
-  const outcomes = await sendWrites(writes, context);
-  const remaining = writes.slice(outcomes.length);
-  const rejected: Pending[] = [];
-  let failure: Failure | undefined;
-  for (const [index, write] of writes.entries()) {
-    const outcome = outcomes[index];
-    if (!outcome) break;
-    record(write, outcome, ledger);
-    if (outcome.status === 'failed') {
-      failure ??= outcome;
-      remaining.push(prepareRetry(write, outcome, context));
-    } else if (outcome.status === 'changed') rejected.push(write);
-    else if (outcome.status === 'written' && outcome.metConcurrent)
-      context.notify(
-        'keys in conflict',
-        write.row.line,
-        `another client wrote key ${excerpt(write.row.key)} during the import. Both versions are in its siblings.`,
-      );
-  }
-  const stateOf = await read(
-    rejected.map(({ row }) => row.key),
-    context,
-  );
-  for (const write of rejected) countChanged(write, stateOf(write.row.key), ledger, context);
-  // After a refusal, a write is retried only to learn its outcome.
-  const isStopping = ledger.errors.length > 0;
-  return { remaining: remaining.filter((write) => write.isUncertain || !isStopping), failure };
-}
-
-/** An unknown outcome stays in the ledger until a later attempt settles it. */
-function record({ version }: Write, outcome: Outcome, { results, errors }: Ledger): void {
-  if (outcome.status === 'written') results.set(version, 'written');
-  else if (outcome.status !== 'changed' && outcome.isUncertain) results.set(version, 'unknown');
-  if (outcome.status === 'refused') errors.push(outcome.reason);
-}
-
-function prepareRetry(
-  write: Pending,
-  failure: Failure,
-  { needsOneReplica }: StoreContext,
-): Pending {
-  const isUncertain = write.isUncertain || failure.isUncertain;
-  // An idempotency key needs a majority, but level ONE does not. The context alone still protects other writes.
-  const lacksMajority = needsOneReplica && !isUncertain && failure.code === 'QUORUM_UNAVAILABLE';
-  return {
-    ...write,
-    isUncertain,
-    idempotencyKey: lacksMajority ? undefined : write.idempotencyKey,
-  };
-}
-
-/** Drops writes whose key another client has changed, because a retry's later LWW timestamp would replace it. */
-async function withoutChanged(
-  writes: readonly Pending[],
-  ledger: Ledger,
-  context: StoreContext,
-): Promise<readonly Pending[]> {
-  const stateOf = await read(
-    writes.map(({ row }) => row.key),
-    context,
-  );
-  return writes.filter((write) => {
-    const current = stateOf(write.row.key);
-    const isOwn = write.isUncertain && current.value?.text === write.version.json;
-    const isUnchanged =
-      current.value?.text === write.read.value?.text && current.expiresAt === write.read.expiresAt;
-    if (!isOwn && !isUnchanged) countChanged(write, current, ledger, context);
-    return isOwn || isUnchanged;
-  });
-}
-
-function countChanged(
-  { row, version }: Write,
-  current: StoredState,
-  ledger: Ledger,
-  context: StoreContext,
-): void {
-  if (isStored([version], storedVersions(current), context)) {
-    ledger.results.set(version, 'kept');
-    return;
-  }
-  ledger.results.set(version, 'conflicts');
-  context.notify(
-    'keys that another client changed',
-    row.line,
-    `not written, because another client changed key ${excerpt(row.key)} during the import.`,
-  );
 }

@@ -1,8 +1,20 @@
 import { FileError } from '../decode.ts';
-import type { Batch } from './batches.ts';
+import type { Row } from '../row.ts';
+import { idOf } from '../write/change.ts';
+import { SpooledMap } from '../write/spooled-list.ts';
+import type { Group, WriteOrder } from '../write/write-order.ts';
+import { splitIntoBatches, type Batch } from './batches.ts';
+import type { CheckedTable } from './check-file.ts';
+import type { Spool } from './spool.ts';
 import { CongestionWindow } from './congestion-window.ts';
 import { Problems } from './problems.ts';
-import { noCounts, storeBatch, type StoreContext, type Counts } from './store-batch.ts';
+import {
+  noCounts,
+  storeBatch,
+  type StoreContext,
+  type Counts,
+  type PlacedRow,
+} from './store-batch.ts';
 
 export interface Progress extends Counts {
   /** The number of leading rows that are all finished. `--skip` can resume from here. */
@@ -14,29 +26,40 @@ export interface StoreResult extends Progress {
   readonly error: Error | undefined;
 }
 
-/**
- * Stores batches concurrently, limited by a congestion window. No two rows may have the same key. Only the batches in
- * flight are held in memory.
- */
+export interface StoreOptions extends Omit<StoreContext, 'onRejected' | 'isAtomic'> {
+  readonly spool: Spool;
+  readonly isStopped: () => boolean;
+  readonly onProgress?: (progress: Progress) => void;
+}
+
+interface OrderedBatch extends Batch<PlacedRow> {
+  readonly overrides?: Partial<StoreContext>;
+}
+
+/** Stores batches concurrently, limited by a congestion window. Only the batches in flight are held in memory. */
 export async function storeRows(
-  batches: AsyncIterable<Batch>,
-  target: Omit<StoreContext, 'onRejected'>,
-  { isStopped, onProgress }: { isStopped: () => boolean; onProgress: (progress: Progress) => void },
+  tables: readonly CheckedTable[],
+  order: WriteOrder,
+  options: StoreOptions,
 ): Promise<StoreResult> {
+  const { clock, spool, isStopped, onProgress } = options;
   const congestion = new CongestionWindow();
-  const destination = { ...target, onRejected: () => congestion.onRejected() };
+  const context = { ...options, onRejected: () => congestion.onRejected() };
   /** A batch that failed stays here, so that `finishedRows` cannot pass it. */
   const unfinished = new Map<Batch, Promise<void>>();
   const errors: Error[] = [];
   let progress: Progress = { ...noCounts, finishedRows: 0 };
   let startedRows = 0;
 
-  const store = async (batch: Batch): Promise<void> => {
-    const startMs = target.clock.monotonicMs();
-    const { counts, errors: failures } = await storeBatch(batch, destination);
+  const store = async (batch: OrderedBatch): Promise<void> => {
+    const startMs = clock.monotonicMs();
+    const { counts, errors: failures } = await storeBatch(batch.rows, {
+      ...context,
+      ...batch.overrides,
+    });
     errors.push(...failures);
     if (failures.length === 0) unfinished.delete(batch);
-    congestion.onSuccess(target.clock.monotonicMs() - startMs);
+    congestion.onSuccess(clock.monotonicMs() - startMs);
     progress = {
       written: progress.written + counts.written,
       kept: progress.kept + counts.kept,
@@ -45,11 +68,11 @@ export async function storeRows(
       unknown: progress.unknown + counts.unknown,
       finishedRows: unfinished.keys().next().value?.startRow ?? startedRows,
     };
-    onProgress(progress);
+    onProgress?.(progress);
   };
 
   try {
-    for await (const batch of batches) {
+    for await (const batch of orderedBatches(tables, order, spool)) {
       while (errors.length === 0 && unfinished.size >= (batch.waits ? 1 : congestion.size))
         await Promise.race(unfinished.values());
       if (errors.length > 0 || isStopped()) break;
@@ -61,6 +84,81 @@ export async function storeRows(
   }
   await Promise.all(unfinished.values());
   return { ...progress, error: combine(errors) };
+}
+
+/** Yields the rows that need no other as they are read, and then the others step by step. */
+async function* orderedBatches(
+  tables: readonly CheckedTable[],
+  { needs, steps }: WriteOrder,
+  spool: Spool,
+): AsyncGenerator<OrderedBatch, void, void> {
+  const spooled = new SpooledMap<Row>(spool);
+  /** The parts of a waiting row that many rows share. */
+  const shared = new Map<string, Pick<PlacedRow, 'destination' | 'keptFields'>>();
+  /** `--skip` must not pass a row that waits. */
+  let firstWaiting = Infinity;
+  for (const { destination, rows, duplicates } of tables) {
+    const isLeftOut = (index: number, row: Row): boolean => {
+      if (duplicates.isSuperseded(index)) return true;
+      const id = idOf({ keyspace: destination.keyspace, key: row.key });
+      if (!needs.has(id)) return false;
+      const { keptFields, ...own } = row;
+      spooled.set(id, { ...own, namedFields: [] });
+      shared.set(id, { destination, ...(keptFields && { keptFields }) });
+      firstWaiting = Math.min(firstWaiting, index);
+      return true;
+    };
+    for await (const batch of splitIntoBatches(rows(), isLeftOut, undefined, destination.shape))
+      yield {
+        rows: batch.rows.map((row) => ({ ...row, destination })),
+        startRow: Math.min(batch.startRow, firstWaiting),
+        endRow: Math.min(batch.endRow, firstWaiting),
+        waits: batch.startRow === 0,
+      };
+  }
+  const rowsOf = (ids: readonly string[]): Iterable<PlacedRow> =>
+    ids
+      .values()
+      .flatMap((id) =>
+        spooled.getAll([id]).map((row) => ({ ...row, ...shared.get(id) }) as PlacedRow),
+      );
+  const position = { startRow: firstWaiting, endRow: firstWaiting };
+  for (const step of steps) {
+    let isFirst = true;
+    for await (const batch of batchesOfStep(step, needs, rowsOf)) {
+      yield { ...batch, ...position, waits: isFirst || batch.waits };
+      isFirst = false;
+    }
+  }
+}
+
+async function* batchesOfStep(
+  step: readonly Group[],
+  needs: WriteOrder['needs'],
+  rowsOf: (ids: readonly string[]) => Iterable<PlacedRow>,
+): AsyncGenerator<Omit<OrderedBatch, 'startRow' | 'endRow'>, void, void> {
+  for (const { ids, isAtomic } of step)
+    if (isAtomic) yield { rows: [...rowsOf(ids)], waits: false, overrides: { isAtomic } };
+  for (const [isCycle, groups] of Map.groupBy(
+    step.filter(({ isAtomic }) => !isAtomic),
+    ({ ids }) => ids.length > 1,
+  )) {
+    const ids = groups.flatMap((group) => group.ids);
+    const mustWait = ({ destination, key }: PlacedRow, previous: PlacedRow): boolean =>
+      destination !== previous.destination ||
+      (isCycle &&
+        !needs
+          .get(idOf({ keyspace: destination.keyspace, key }))
+          ?.every((need) => need.isDeferrable));
+    const [first] = rowsOf(ids);
+    for await (const batch of splitIntoBatches(
+      rowsOf(ids),
+      undefined,
+      mustWait,
+      first?.destination.shape,
+    ))
+      yield { ...batch, ...(isCycle && { overrides: { allowsOrphans: true } }) };
+  }
 }
 
 /** Lists the rows that the gateway refused. Other errors follow from those, or are all alike. */

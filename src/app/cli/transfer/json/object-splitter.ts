@@ -1,23 +1,30 @@
+import { isJson } from '../csv/cells.ts';
 import { FileError } from '../decode.ts';
 
 export interface SourceObject {
   readonly text: string;
   readonly line: number;
+  /** The ID of a document, if the file has it outside the object. */
+  readonly id?: string | undefined;
 }
 
 /** Far larger than any valid value, so exceeding it usually means a missing quote or bracket. */
 const maxObjectChars = 16_777_216;
 /** Each parsed object or array takes about 64 bytes of heap, however short its text is. */
 const maxContainers = 1_000_000;
+const maxNameChars = 10_000;
+const memberName = /^("(?:[^"\\]|\\.)*")\s*:\s*$/;
 
 /**
  * Yields the top-level objects of a file, whether they are JSON Lines, pretty-printed or in one array. Only one object
- * is buffered at a time, so the file may be larger than memory.
+ * is buffered at a time, so the file may be larger than memory. With `isKeyed`, they may also be the members of one
+ * object, whose names are their IDs.
  */
 export async function* jsonObjects(
   chunks: AsyncIterable<string>,
+  isKeyed = false,
 ): AsyncGenerator<SourceObject, void, void> {
-  const splitter = new ObjectSplitter();
+  const splitter = new ObjectSplitter(isKeyed);
   for await (const chunk of chunks) yield* splitter.add(chunk);
   splitter.end();
 }
@@ -28,13 +35,20 @@ class ObjectSplitter {
   #offset = 0;
   #line = 1;
   /** The start of the current object, or undefined between objects. */
-  #start: { readonly at: number; readonly line: number } | undefined;
+  #start: { readonly at: number; readonly line: number; readonly id?: string } | undefined;
   #depth = 0;
   #containers = 0;
   #isInString = false;
   #previous = '';
   /** The line of the enclosing array's `[`, while that array is open. */
   #listLine: number | undefined;
+  readonly #isKeyed: boolean;
+  /** The text since the previous member of the enclosing object, while that object is open. */
+  #name: string | undefined;
+
+  constructor(isKeyed: boolean) {
+    this.#isKeyed = isKeyed;
+  }
 
   *add(chunk: string): Generator<SourceObject, void, void> {
     this.#text += chunk;
@@ -42,10 +56,11 @@ class ObjectSplitter {
       const char = this.#text.charAt(this.#offset);
       this.#countLine(char);
       if (this.#isInString) this.#readString(char);
+      else if (!this.#start && this.#name !== undefined) this.#readName(this.#name, char);
       else if (!this.#start) this.#readBetween(char);
       else if (this.#closes(char)) {
-        const { at, line } = this.#start;
-        yield { text: this.#text.slice(at, this.#offset + 1), line };
+        const { at, line, id } = this.#start;
+        yield { text: this.#text.slice(at, this.#offset + 1), line, id };
         this.#start = undefined;
       }
     }
@@ -55,9 +70,10 @@ class ObjectSplitter {
   end(): void {
     const line = this.#start?.line ?? this.#listLine;
     if (line === undefined) return;
-    const missing = this.#start
-      ? 'the object that starts here is not closed. Check for a missing quotation mark or bracket'
-      : 'the array that starts here is not closed. The file is truncated, or "]" is missing';
+    const missing =
+      (this.#start ?? this.#name) !== undefined
+        ? 'the object that starts here is not closed. Check for a missing quotation mark or bracket'
+        : 'the array that starts here is not closed. The file is truncated, or "]" is missing';
     throw new FileError(line, missing);
   }
 
@@ -92,8 +108,25 @@ class ObjectSplitter {
     );
   }
 
+  /** Consumes a character between the members of the enclosing object. */
+  #readName(before: string, char: string): void {
+    const [, id] = (char === '{' ? memberName.exec(before) : null) ?? [];
+    if (id !== undefined && isJson(id)) {
+      this.#start = { at: this.#offset, line: this.#line, id: JSON.parse(id) as string };
+      [this.#name, this.#depth, this.#containers] = ['', 1, 1];
+    } else if (before === '' && char === '}') [this.#name, this.#listLine] = [undefined, undefined];
+    else if (before !== '' || !/[\s,]/.test(char)) this.#name = before + char;
+    if (before.length > maxNameChars || (this.#name && /\S/.test(char) && memberName.test(before)))
+      throw new FileError(
+        this.#line,
+        'expected documents by their IDs, such as {"a1":{"name":"Ada"}}',
+      );
+  }
+
   #readBetween(char: string): void {
-    if (char === '{')
+    if (char === '{' && this.#isKeyed && this.#listLine === undefined)
+      [this.#name, this.#listLine] = ['', this.#line];
+    else if (char === '{')
       [this.#start, this.#depth, this.#containers] = [{ at: this.#offset, line: this.#line }, 1, 1];
     else if (char === '[' && this.#listLine === undefined) this.#listLine = this.#line;
     else if (char === ']' && this.#listLine !== undefined) this.#listLine = undefined;

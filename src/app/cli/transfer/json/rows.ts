@@ -12,8 +12,9 @@ import { joinKey, keyColumns, type ColumnOptions } from '../columns.ts';
 import { FileError } from '../decode.ts';
 import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
-import { checkDepth, shellQuote, type Row } from '../row.ts';
-import { jsonObjects, type SourceObject } from './object-splitter.ts';
+import { checkDepth, joinTableAdvice, shellQuote, type Row } from '../row.ts';
+import { documentPath, fromFirestore, type FirestoreOptions } from './firestore.ts';
+import type { SourceObject } from './object-splitter.ts';
 import { oneLine } from './one-line.ts';
 import { unwrap, type Wrapping } from './unwrap.ts';
 
@@ -41,12 +42,13 @@ export async function* jsonRows(
   let [hasWarned, firstLine] = [false, 0];
   for await (const object of objects) {
     const { line, text } = object;
+    const key = keyMember === undefined ? object.id : joinedKeyOf(object, keyMember, options);
     const row: Row =
-      keyMember === undefined
+      key === undefined
         ? exportedRow(object, options)
         : {
             line,
-            key: joinedKeyOf(object, keyMember, options),
+            key,
             versions: [reshape(object, options, unused)],
             ...expiryAt(object, expiryMember),
           };
@@ -94,10 +96,11 @@ export interface FileObject extends SourceObject {
 }
 
 export async function* readObjects(
-  chunks: AsyncIterable<string>,
-  { wrapping, notify }: JsonOptions,
+  objects: AsyncIterable<SourceObject>,
+  options: JsonOptions & FirestoreOptions,
 ): AsyncGenerator<FileObject, void, void> {
-  for await (const { text: source, line } of jsonObjects(chunks)) {
+  const { wrapping, notify } = options;
+  for await (const { text: source, line, id } of objects) {
     try {
       JSON.parse(source);
     } catch (error) {
@@ -105,6 +108,10 @@ export async function* readObjects(
     }
     const original = oneLine(source);
     if (wrapping) checkDepth(original, line, maxWrappedDepth);
+    if (wrapping === 'firestore') {
+      yield { ...fromFirestore({ text: original, line, id }, options), original };
+      continue;
+    }
     const texts = wrapping ? unwrap({ text: original, line }, wrapping, notify) : [original];
     // A pointer into the original cannot identify one of several items.
     for (const text of texts) yield { text, line, original: texts.length === 1 ? original : text };
@@ -169,12 +176,16 @@ function keyAdvice(text: string, wrapping: Wrapping | undefined): string {
     return "For a MongoDB export, pass --unwrap mongodb --key _id, or --key '/_id/$oid' to keep the type wrappers";
   if (!wrapping && /\{\s*"[SN]"\s*:\s*"/.test(text))
     return 'For a DynamoDB export, pass --unwrap dynamodb and name the key attribute with --key';
+  const values = [...memberTexts(text).values()];
+  const isKeyed = values.length > 0 && values.every((json) => json.startsWith('{'));
+  if (!wrapping && (isKeyed || documentPath.test(text)))
+    return 'For a Firestore export or other documents by ID, pass --unwrap firestore. Otherwise pass --key with a JSON Pointer such as /user/id';
   const [table] = [...memberTexts(text)].find(([, json]) => /^\[\s*\{/.test(json)) ?? [];
   const tableAdvice =
     table === undefined
       ? ''
       : `. If the rows are inside a member, pass --table ${shellQuote(table)}`;
-  return `Pass --key with the name of a member, or with a JSON Pointer such as /user/id${tableAdvice}`;
+  return `Pass --key with the name of a member, or with a JSON Pointer such as /user/id${joinTableAdvice([...memberTexts(text).keys()])}${tableAdvice}`;
 }
 
 /** Reads the value or the siblings of `{"key":…,"value":…}`. */

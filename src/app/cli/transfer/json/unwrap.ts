@@ -6,14 +6,14 @@ import { excerpt } from '../row.ts';
 import type { SourceObject } from './object-splitter.ts';
 
 /** The databases whose typed JSON `--unwrap` converts. */
-export type Wrapping = 'dynamodb' | 'mongodb';
+export type Wrapping = 'dynamodb' | 'mongodb' | 'firestore';
 
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
 /** Converts one object of an export to plain JSON objects without losing precision. `source` must be valid JSON. */
 export function unwrap(
   source: SourceObject,
-  wrapping: Wrapping,
+  wrapping: Exclude<Wrapping, 'firestore'>,
   notify: Notify,
 ): readonly string[] {
   const { span } = rootSource(source.text);
@@ -90,7 +90,7 @@ function fromMongoWrapper(text: string, type: string, inner: Span): string | und
 }
 
 /** Returns the JSON number that is written at `span`, with or without quotation marks. */
-function numberAt(text: string, { start, end }: Span): string | undefined {
+export function numberAt(text: string, { start, end }: Span): string | undefined {
   const digits = text[start] === '"' ? text.slice(start + 1, end - 1) : text.slice(start, end);
   return jsonNumber.test(digits) ? digits : undefined;
 }

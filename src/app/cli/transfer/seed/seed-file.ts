@@ -6,6 +6,7 @@ import { list, object, ShapeError, type Shape } from '../../transactions/json-sh
 import { findSyntaxProblem, locate } from '../../transactions/json-syntax.ts';
 import { readText } from '../../yaml-file.ts';
 import { oneLine } from '../json/one-line.ts';
+import { generatesIds } from '../typed/row-ids.ts';
 
 export interface SeedRecord {
   /** The JSON text of the `id` member, or empty if the ID is generated. */
@@ -44,8 +45,8 @@ export class SeedFile {
     models: ReadonlyMap<string, RecordShape>,
   ): Partial<Record<string, readonly SeedRecord[]>> {
     const lists = [...models].map(
-      ([name, { partitionBy }]) =>
-        [name, list((source) => readRecord(source, partitionBy === undefined))] as const,
+      ([name, shape]) =>
+        [name, list((source) => readRecord(source, !generatesIds(shape)))] as const,
     );
     const parse = object({}, Object.fromEntries(lists));
     try {

@@ -1,14 +1,29 @@
 /** Imports the sample records of `quorate dev --seed`, once per data directory. */
+import { Readable } from 'node:stream';
+import { replaceMarked, textOf, type Phrase } from '../../../../base/errors.ts';
 import { isSeeded, markSeeded } from '../../../local-cluster/data-directory.ts';
 import type { CliContext } from '../../context.ts';
 import { createDataClient } from '../../data/data-client.ts';
-import { createReader, requireLatest } from '../../indexes/index-client.ts';
 import { formatCount, formatQuantity } from '../../output/progress.ts';
-import { resolveDestination } from '../import/destination.ts';
+import { FileError } from '../decode.ts';
+import { checkRows, orderRows, type CheckOptions, type Table } from '../import/check-file.ts';
+import { cacheDestinations, resolveDestination } from '../import/destination.ts';
+import { ProblemsError } from '../import/problems.ts';
+import { Spool } from '../import/spool.ts';
+import { storeRows } from '../import/store-rows.ts';
 import { fetchModels, type ListedModel } from '../model-shape.ts';
+import { Notices } from '../notices.ts';
+import { createRowReader } from '../row-reader.ts';
+import { withoutOptionAdvice, type Row } from '../row.ts';
 import { retryTransient } from '../transient-errors.ts';
-import { SeedFile } from './seed-file.ts';
-import { SeedTable } from './seed-table.ts';
+import { ColumnFormats } from '../typed/column-formats.ts';
+import { generatesIds, RowIds } from '../typed/row-ids.ts';
+import { idOf } from '../write/change.ts';
+import { findWritten } from '../write/parents.ts';
+import { SeedFile, type SeedRecord } from './seed-file.ts';
+
+/** `model` is the name in the schema file. */
+type ModelRecord = SeedRecord & { readonly model: string };
 
 /** Imports into the anonymous tenant of the gateway at `url`. Rejects if the file does not fit its models. */
 export type Seed = (url: string, isStopped: () => boolean) => Promise<void>;
@@ -24,20 +39,11 @@ export function prepareSeed(path: string, directory: string, ctx: CliContext): S
   const file = new SeedFile(path);
   return async (url, isStopped) => {
     // The variables for other commands, such as QUORATE_API_KEY, may belong to another cluster.
-    const { tables, total } = await openTables(file, url, { ...ctx, env: {} });
-    const problems: string[] = [];
-    for (const table of tables) problems.push(...(await table.check()));
-    if (problems.length > 0)
-      throw new Error(
-        [...problems, `Nothing was imported. Fix ${path}, and start again.`].join('\n'),
-      );
-    let written = 0;
-    try {
-      for (const table of tables) written += await table.store(isStopped);
-    } catch (error) {
-      const advice = `Stopped importing ${path}. The next start imports the missing records.`;
-      throw new Error(`${(error as Error).message}\n${advice}`, { cause: error });
-    }
+    const { written, total } = await importRecords(
+      file,
+      { path, url, isStopped },
+      { ...ctx, env: {} },
+    );
     if (isStopped()) {
       ctx.print(`Stopped importing ${path}. The next start finishes it.\n`);
       return;
@@ -51,32 +57,111 @@ export function prepareSeed(path: string, directory: string, ctx: CliContext): S
   };
 }
 
-/** Returns a table for each model that has records, in the order in which to write them. */
-async function openTables(
+async function importRecords(
   file: SeedFile,
-  url: string,
+  { path, url, isStopped }: { path: string; url: string; isStopped: () => boolean },
   ctx: CliContext,
-): Promise<{ readonly tables: readonly SeedTable[]; readonly total: number }> {
+): Promise<{ readonly written: number; readonly total: number }> {
+  const { clock, random, printErr } = ctx;
   const client = createDataClient({ url }, ctx);
-  const read = createReader({ url }, ctx);
-  const models = await retryTransient(ctx.clock, () => fetchModels(client));
+  const records = listRecords(file, await retryTransient(clock, () => fetchModels(client)));
+  const describe = (line: number, problem: Phrase): string => {
+    const { model = '', id = '', offset = 0 } = records[line - 1] ?? {};
+    // A seed has fields instead of columns.
+    const text = textOf(replaceMarked(withoutOptionAdvice(problem), 'name', () => 'field'));
+    return file.describe({ offset, message: `${model}${id && ` ${id}`}: ${text}` });
+  };
+  const notices = new Notices(printErr, describe);
+  const options = {
+    command: 'seed' as const,
+    destinationOf: cacheDestinations(clock, (name) => resolveDestination(client, name)),
+    allowsOrphans: false,
+    rejectsDuplicates: true,
+    spool: new Spool(),
+    clock,
+    notices,
+    warn: (message: string) => printErr(`Warning: ${message}\n`),
+  };
+  let advice = `Nothing was imported. Fix ${path}, and start again.`;
+  try {
+    const tables: Table[] = [];
+    for (const model of new Set(records.map((record) => record.model)))
+      tables.push(await readTable(records, model, options));
+    const checked = await checkRows(tables, options);
+    const order = await orderRows(checked, options);
+    advice = `Stopped importing ${path}. The next start imports the missing records.`;
+    const { notify } = notices;
+    const { written, error } = await storeRows(checked, order, {
+      ...options,
+      random,
+      notify,
+      isStopped,
+      clearsExpiry: false,
+    });
+    if (error) throw error;
+    return { written, total: records.length };
+  } catch (error) {
+    throw new Error([...explain(error as Error, describe), advice].join('\n'), { cause: error });
+  } finally {
+    notices.printTotals();
+    options.spool.close();
+  }
+}
+
+function explain(
+  error: Error,
+  describe: (line: number, problem: Phrase) => string,
+): readonly string[] {
+  if (error instanceof FileError) return [describe(error.line, error.markedProblem)];
+  if (!(error instanceof ProblemsError)) return [error.message];
+  const more = error.unlisted > 0 ? [`And ${formatQuantity(error.unlisted, 'more problem')}.`] : [];
+  return [...error.listed.flatMap((problem) => explain(problem, describe)), ...more];
+}
+
+function listRecords(file: SeedFile, models: readonly ListedModel[]): readonly ModelRecord[] {
   const nameOf = ({ declaredAs, shape }: ListedModel): string => declaredAs ?? shape.name;
   const shapes = new Map(models.map((model) => [nameOf(model), model.shape]));
   const byName = new Map(Object.entries(file.recordsOf(shapes)));
-  const tables: SeedTable[] = [];
-  let total = 0;
-  for (const keyspace of parentsFirst(models)) {
+  return parentsFirst(models).flatMap((keyspace) => {
     // A renamed model is listed under its former names too, and last under its current one.
     const names = models.filter(({ shape }) => shape.name === keyspace).map(nameOf);
-    const records = names.flatMap((name) => byName.get(name) ?? []);
-    if (records.length === 0) continue;
     const model = names.at(-1) ?? keyspace;
-    const destination = await retryTransient(ctx.clock, () => resolveDestination(client, model));
-    const indexes = await requireLatest(read, keyspace);
-    tables.push(new SeedTable({ file, model, records, destination, indexes, ctx }));
-    total += records.length;
-  }
-  return { tables, total };
+    return names.flatMap((name) => byName.get(name) ?? []).map((record) => ({ ...record, model }));
+  });
+}
+
+/**
+ * Reads one model's records as JSON Lines, so that a row's line is its position among all records. It leaves out those
+ * that exist or were deleted, so that a seed never undoes a later change.
+ */
+async function readTable(
+  records: readonly ModelRecord[],
+  model: string,
+  options: CheckOptions,
+): Promise<Table> {
+  const destination = await options.destinationOf(model);
+  const { keyspace, shape } = destination;
+  const text = Buffer.from(
+    records.map((record) => (record.model === model ? record.json : '')).join('\n'),
+  );
+  const flags = { format: 'json', ...(shape && !generatesIds(shape) && { key: 'id' }) };
+  const formats = new ColumnFormats();
+  const read = async (notices?: Notices): Promise<readonly Row[]> => {
+    const reader = createRowReader(flags, new RowIds(), formats);
+    const all: Row[] = [];
+    for await (const row of reader(Readable.from([text]), notices?.notify, shape)) all.push(row);
+    return all;
+  };
+  const first = await read(options.notices);
+  const rows = formats.hasChanged ? await read() : first;
+  const written = await findWritten(
+    rows.map(({ key }) => ({ keyspace, key })),
+    options,
+  );
+  const unwritten = rows.filter(
+    ({ key, problems }) => problems ?? !written.has(idOf({ keyspace, key })),
+  );
+  return { destination, rows: () => Readable.from(unwritten) };
 }
 
 /** Orders the keyspaces so that each follows those that it belongs to. A cycle is cut where it closes. */

@@ -1,6 +1,7 @@
 import { phrase } from '../../../../base/errors.ts';
 import { exactExpiry, exportedExpiry, indexOfColumn } from '../columns.ts';
 import { fromTextCell } from '../csv/cells.ts';
+import { noKeyColumn } from '../csv/header.ts';
 import type { Origin } from '../csv/origin.ts';
 import type { CsvRecord } from '../csv/records.ts';
 import { FileError } from '../decode.ts';
@@ -61,7 +62,10 @@ function keyIndexesOf(
   const { keyColumn } = options;
   const indexes = findKeyColumns(names, options);
   if (!indexes.includes(-1)) return indexes;
-  if (keyColumn === undefined) return [indexOfColumn(names, 'key')];
+  if (keyColumn === undefined) {
+    if (indexOfColumn(names, 'key') >= 0) return [indexOfColumn(names, 'key')];
+    throw new FileError(line, noKeyColumn({ cells: names }, { keyColumn, defaultKey: 'id' }));
+  }
   const missing = keyColumn.split(',')[indexes.indexOf(-1)];
   throw new FileError(line, `the --key column "${missing}" does not exist`);
 }

@@ -3,6 +3,7 @@ import { memberTexts } from '../../../../base/json/source.ts';
 import { findRecordMisfit } from '../../../../data/models/validation/check-record.ts';
 import { isNamed, looseName } from '../columns.ts';
 import type { FileError } from '../decode.ts';
+import { documentPath } from '../json/firestore.ts';
 import {
   exportedRow,
   jsonAt,
@@ -12,7 +13,13 @@ import {
 } from '../json/rows.ts';
 import { checkDepth, excerpt, maxDepth, type Row } from '../row.ts';
 import { matchFields, matchPaths } from './field-names.ts';
-import { ModelTable, findKeyColumns, type ModelOptions } from './model-table.ts';
+import {
+  ModelTable,
+  fillsField,
+  findKeyColumns,
+  replacesIds,
+  type ModelOptions,
+} from './model-table.ts';
 import { withoutStrayMembers, type StrayMember } from './stray-members.ts';
 import { currentName } from '../../../../data/models/current-names.ts';
 
@@ -23,6 +30,7 @@ const maxTables = 1_000;
 export function startsWithTable(start: string, options: ModelOptions): boolean {
   const [, name] = /^\s*\{\s*"([^"]*)"\s*:\s*\[\s*[{\]]/.exec(start) ?? [];
   const { shape, renames, ignored } = options;
+  if (name === 'documents' && documentPath.test(start)) return false;
   if (name === undefined || ['siblings', ...renames.keys(), ...ignored].includes(name))
     return false;
   return matchFields(shape.fields, name).length === 0;
@@ -39,8 +47,15 @@ export async function* modelJsonRows(
   );
   const tableFor = cacheByNames((names) => {
     const keyIndexes = findKeyColumns(names, options);
-    return keyIndexes.includes(-1) ? false : new ModelTable(names, keyIndexes, options);
+    const isNoRecord =
+      keyIndexes.length === 0 &&
+      names.length > 0 &&
+      !names.some((name) => fillsField(name, options));
+    return isNoRecord || keyIndexes.includes(-1)
+      ? false
+      : new ModelTable(names, keyIndexes, options);
   });
+  const documentTableFor = cacheByNames((names) => new ModelTable(names, [], options));
   const fitExportedRow = createExportFitter(options);
 
   for await (const object of objects) {
@@ -51,11 +66,12 @@ export async function* modelJsonRows(
       const json = jsonAt(text, pointer) ?? jsonAt(original, pointer);
       if (json !== undefined) members.set(pointer, json);
     }
-    const table = tableFor([...members.keys()]);
+    const id = keyColumn === undefined ? object.id : undefined;
+    const table = (id === undefined ? tableFor : documentTableFor)([...members.keys()]);
     if (!table && (keyColumn !== undefined || !members.has('key')))
       throw missingKey(object, keyColumn ?? 'id', options.wrapping);
     yield table
-      ? table.toRow(toInputs(members), line)
+      ? table.toRow(toInputs(members), line, id)
       : fitExportedRow(exportedRow(object, options));
   }
 }
@@ -78,6 +94,7 @@ export function createExportFitter(options: ModelOptions): (row: Row) => Row {
   const prune = createPruner(options);
   return (row) => {
     const problems: FileError[] = [];
+    let { key } = row;
     const versions = row.versions.map((original) => {
       if (!original.startsWith('{')) return original;
       checkDepth(original, row.line, maxDepth);
@@ -91,9 +108,10 @@ export function createExportFitter(options: ModelOptions): (row: Row) => Row {
         row.key,
       );
       problems.push(...(fitted.problems ?? []));
+      if (replacesIds(options)) ({ key } = fitted);
       return fitted.versions[0] ?? json;
     });
-    return { ...row, versions, ...(problems.length > 0 && { problems }) };
+    return { ...row, key, versions, ...(problems.length > 0 && { problems }) };
   };
 }
 

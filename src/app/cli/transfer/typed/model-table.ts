@@ -1,6 +1,7 @@
 import { marked, phrase, type Phrase } from '../../../../base/errors.ts';
 import { objectText } from '../../../../base/json/tree.ts';
 import type { Field, FieldType, RecordShape } from '../../../../data/models/model.ts';
+import { creationDefault, toStoredForm } from '../../../../data/models/stored-forms.ts';
 import { mustBeStored } from '../../../../data/models/validation/misfit.ts';
 import { truncate } from '../../output/printable.ts';
 import {
@@ -20,7 +21,8 @@ import { readExpiry } from '../expiry.ts';
 import type { Notify } from '../notices.ts';
 import { excerpt, shellQuote, withOptionAdvice, type FieldPath, type Row } from '../row.ts';
 import { matchPaths, printPath } from './field-names.ts';
-import type { NextId } from './row-ids.ts';
+import type { ColumnFormats } from './column-formats.ts';
+import { generatesIds, type NextId } from './row-ids.ts';
 import { ValueReader, idOfNumber, isText, type ValueFormat } from './values.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
 import { currentName } from '../../../../data/models/current-names.ts';
@@ -34,6 +36,7 @@ export interface ModelOptions extends ColumnOptions, ValueFormat {
   readonly dateColumns: ReadonlyMap<string, DateOrder>;
   readonly notify: Notify;
   readonly nextId: NextId;
+  readonly formats: ColumnFormats;
 }
 
 /** One value of a row. A literal cell was quoted, so it is never null in a text field. Undefined is null. */
@@ -78,21 +81,41 @@ export function findKeyColumns(names: readonly string[], options: ModelOptions):
   const candidates = matchPaths(shape, ownId).length > 0 ? ['id'] : ['id', ownId];
   const found = candidates.map((name) => findColumn(targets, name)).find((index) => index >= 0);
   if (found !== undefined) return [found];
-  return shape.partitionBy === undefined || hasExportedKey(targets, shape) ? [-1] : [];
+  return !generatesIds(shape) || hasExportedKey(targets, options) ? [-1] : [];
+}
+
+/** Returns whether `--ignore id` discards the file's IDs, in whichever column or member they are. */
+export function replacesIds({ shape, ignored }: ModelOptions): boolean {
+  return !!shape.derivedFrom && ignored.some((name) => isNamed(name, 'id'));
 }
 
 /** Returns whether a column named `key` holds the ID, as in an export, and not a field. */
-function hasExportedKey(names: readonly string[], shape: RecordShape): boolean {
+function hasExportedKey(names: readonly string[], { shape, ignored }: ModelOptions): boolean {
   const has = (name: string): boolean => indexOfColumn(names, name) >= 0;
   if (!has('key')) return false;
   if (matchPaths(shape, 'key').length === 0) return true;
-  // An export has the partition field inside its value.
+  // Unless the model's IDs depend on its fields, such a column is both.
+  if (idFieldsOf(shape).length === 0) return !ignored.includes('id');
+  // An export has those fields inside its value.
   const others = names.filter((name) => !isNamed(name, 'key') && !isNamed(name, 'value'));
-  return (has('value') || has('siblings')) && !others.some((name) => fillsPartition(name, shape));
+  return (has('value') || has('siblings')) && !others.some((name) => fillsIdField(name, shape));
 }
 
-function fillsPartition(target: string, shape: RecordShape): boolean {
-  return matchPaths(shape, target).some(([field]) => field?.name === shape.partitionBy);
+function idFieldsOf({ derivedFrom, partitionBy }: RecordShape): readonly string[] {
+  return derivedFrom ?? (partitionBy === undefined ? [] : [partitionBy]);
+}
+
+function fillsIdField(target: string, shape: RecordShape): boolean {
+  return matchPaths(shape, target).some(
+    ([field]) => field && idFieldsOf(shape).includes(field.name),
+  );
+}
+
+/** Returns whether a column can be in the header of a table that has no IDs. */
+export function fillsField(name: string, options: ModelOptions): boolean {
+  const { shape, keyColumn } = options;
+  const [target = ''] = targetNames([name], options);
+  return keyColumn === undefined && generatesIds(shape) && matchPaths(shape, target).length > 0;
 }
 
 /**
@@ -104,7 +127,7 @@ export function identifiesRows(name: string, options: ModelOptions): boolean {
   const [index] = findKeyColumns([name], options);
   if (index !== undefined) return index >= 0;
   const [target = ''] = targetNames([name], options);
-  return fillsPartition(target, shape);
+  return fillsIdField(target, shape);
 }
 
 function findColumn(names: readonly string[], name: string): number {
@@ -182,10 +205,11 @@ export class ModelTable {
     return { ...row, versions: [json], ...expiry };
   }
 
-  /** In a model with `partitionBy`, the ID's column may be missing or empty, unless `--key` names it. */
+  /** In a model that generates IDs, their column may be missing or empty, unless `--key` names it. */
   #needsGeneratedKey(inputs: readonly Input[], givenKey: string | undefined): boolean {
     const { shape, keyColumn } = this.#options;
-    if (shape.partitionBy === undefined || (givenKey ?? keyColumn) !== undefined) return false;
+    if (replacesIds(this.#options)) return true;
+    if (!generatesIds(shape) || (givenKey ?? keyColumn) !== undefined) return false;
     return this.#keyIndexes.every((index) => plainText(inputs[index]) === '');
   }
 
@@ -197,7 +221,7 @@ export class ModelTable {
     const [path = []] = paths;
     const field = path.at(-1);
     const ignore = `--ignore ${shellQuote(name)}`;
-    const remedy = `Pass --map ${shellQuote(name)}=FIELD, or ${ignore}`;
+    const remedy = `Pass --map ${shellQuote(name)}=FIELD, or ${ignore}${this.#keyAdvice(name)}`;
     const stray = (finding: string, more?: Pick<Stray, 'isId'>): void => {
       const problem = withOptionAdvice(phrase`${columnName(name)} ${finding}`, remedy);
       this.strays.push({ name, index, problem, ...more });
@@ -218,15 +242,25 @@ export class ModelTable {
     }
   }
 
+  #keyAdvice(name: string): string {
+    const { isGenerated, derivedFrom } = this.#options.shape;
+    const mayBeKey = this.#keyIndexes.length === 0 && isGenerated && !derivedFrom;
+    return mayBeKey ? `. If it holds the ID, pass --key ${shellQuote(name)}` : '';
+  }
+
   #createReader(name: string): ValueReader {
-    const { shape, dateColumns, dates, notify } = this.#options;
+    const { shape, dateColumns, dates, formats, notify } = this.#options;
     const [, order = dates] = [...dateColumns].find(([column]) => isNamed(name, column)) ?? [];
     let hasWarned = false;
-    return new ValueReader(shape, { ...this.#options, dates: order }, (message) => {
-      if (!hasWarned)
-        notify('unusual values', this.#line, phrase`in ${columnName(name)}, ${message}.`);
-      hasWarned = true;
-    });
+    return new ValueReader(
+      shape,
+      { ...this.#options, ...formats.of(name), dates: order },
+      (message) => {
+        if (!hasWarned)
+          notify('unusual values', this.#line, phrase`in ${columnName(name)}, ${message}.`);
+        hasWarned = true;
+      },
+    );
   }
 
   #readKeyPart(name: string, input: Input): string {
@@ -251,9 +285,20 @@ export class ModelTable {
         'json' in input
           ? reader.fromJson(field.type, input.json)
           : reader.fromText(field.type, input.text);
+    if (field.isRequired && this.#isUnchecked(name, field.type, input)) return 'false';
     if (json === 'null' && path.length === 1 && mustBeStored(field) && !field.setTo)
       throw new CellError(`there is no value, but field "${currentName(field)}" is required`);
-    return json;
+    return toStoredForm(this.#options.shape, json, field.type);
+  }
+
+  /** Returns true for an empty cell in a column whose other cells are all check marks, as Airtable writes them. */
+  #isUnchecked(name: string, type: FieldType, input: Input): boolean {
+    if (type.kind !== 'scalar' || type.name !== 'Boolean') return false;
+    const { checkbox } = this.#options.formats.of(name);
+    const text = plainText(input).trim();
+    if (text === '') return checkbox.decide() === 'marks';
+    checkbox.observe([/^(?:checked|✓|✔|☑)$/i.test(text) ? 'marks' : 'words']);
+    return false;
   }
 
   /** Returns true for a cell that stands for null. `ValueReader` detects those in columns that are not text. */
@@ -292,7 +337,8 @@ export class ModelTable {
     let isEmpty = fields !== shape.fields;
     const texts: [string, string][] = [];
     for (const field of fields) {
-      const { type, defaultValue, isRequired } = field;
+      const { type, isRequired } = field;
+      const defaultValue = creationDefault(field);
       const member = members.get(field);
       const inner = type.kind === 'object' ? shape.objects[type.name] : undefined;
       const given =

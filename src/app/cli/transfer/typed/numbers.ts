@@ -1,9 +1,11 @@
 import { CellError } from '../csv/dates.ts';
 import { excerpt, withOptionAdvice } from '../row.ts';
+import type { Convention } from './column-formats.ts';
 
 type DecimalSign = 'comma' | 'point';
 
 export interface NumberFormat {
+  readonly decimalSign?: Convention;
   readonly decimal?: DecimalSign | undefined;
   /** Spreadsheets use semicolons as the delimiter in locales where `1.234` is an integer. */
   readonly hasSemicolons?: boolean;
@@ -15,7 +17,7 @@ const patterns = {
   point: /^([+-]?)([1-9]\d{0,2}(?:[, \u00a0\u202f'’]\d{3})+|\d*)(?:\.(\d*))?(e[+-]?\d+)?$/i,
 } as const;
 
-const currency = /^(-?)(\p{Sc})\s?(.+)$|^(.+?)\s?(\p{Sc})$/u;
+const currency = /^(-?)(\p{Sc})\s*(.+)$|^(.+?)\s?(\p{Sc})$/u;
 const advice = 'Pass --decimal comma or --decimal point';
 
 /** Reads the numbers of one column, which must all have the same decimal sign and currency symbol. */
@@ -34,7 +36,7 @@ export class NumberReader {
    */
   read(input: string, isInteger: boolean): string | undefined {
     if (/^-?\d+$/.test(input)) return input;
-    const text = this.#withoutCurrency(input.replace('\u2212', '-'));
+    const text = this.#withoutCurrency(withLeadingMinus(input));
     const { decimal, hasSemicolons } = this.#format;
     const [comma, point] = [readAs('comma', text), readAs('point', text)];
     if (comma === point) return point;
@@ -45,13 +47,23 @@ export class NumberReader {
     }
     // Databases write fractions such as 1.234 with a point, whatever the locale.
     const isFraction = point?.includes('.') && !isInteger && !hasSemicolons;
-    if (comma !== undefined && point !== undefined && !isFraction)
-      throw new CellError(
-        withOptionAdvice(`${excerpt(input)} may be ${comma} or ${point}`, advice),
-      );
+    const isAmbiguous = comma !== undefined && point !== undefined;
+    if (isAmbiguous && !isFraction) return this.#choose(input, comma, point);
     const sign = point === undefined ? 'comma' : 'point';
+    if (!isAmbiguous) this.#format.decimalSign?.observe([sign]);
+    this.#checkSign(sign, input);
+    return point ?? comma;
+  }
+
+  #choose(input: string, comma: string, point: string): string {
+    const sign = this.#format.decimalSign?.decide();
+    if (sign !== undefined) return sign === 'comma' ? comma : point;
+    throw new CellError(withOptionAdvice(`${excerpt(input)} may be ${comma} or ${point}`, advice));
+  }
+
+  #checkSign(sign: DecimalSign, input: string): void {
     this.#first ??= { sign, text: input };
-    if (this.#first.sign === sign) return point ?? comma;
+    if (this.#first.sign === sign) return;
     throw new CellError(
       withOptionAdvice(
         `${excerpt(input)} has another decimal sign than ${excerpt(this.#first.text)} above it`,
@@ -71,9 +83,20 @@ export class NumberReader {
   }
 }
 
+/** Accountants write a negative amount as `($5)`, `$ (5)` or `5-`, and zero as `$ -`. */
+function withLeadingMinus(text: string): string {
+  return text
+    .replace('\u2212', '-')
+    .replace(/^(\p{Sc}\s*)?\(([^()]+)\)(\s?\p{Sc})?$/u, '-$1$2$3')
+    .replace(/^([^-]*\d)-$/, '-$1')
+    .replace(/^(\p{Sc})\s*-$/u, (_, symbol: string) => `${symbol}0`);
+}
+
 /** Returns the likely value of a cell. It serves only to recognize a row of totals, so it may guess. */
 export function estimateNumber(cell: string, format: NumberFormat): number | undefined {
-  const text = cell.replace(/\p{Sc}/u, '').trim();
+  const text = withLeadingMinus(cell.trim())
+    .replace(/\p{Sc}\s*/u, '')
+    .trim();
   const isComma = format.decimal ? format.decimal === 'comma' : format.hasSemicolons;
   const number =
     readAs(isComma ? 'comma' : 'point', text) ?? readAs(isComma ? 'point' : 'comma', text);

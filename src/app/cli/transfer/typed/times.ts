@@ -3,9 +3,11 @@ import { exactScalars } from '../../../../data/models/exact-scalars.ts';
 import { CellError, withCentury, type DateOptions } from '../csv/dates.ts';
 import { fromUnixTime } from '../expiry.ts';
 import { excerpt, withOptionAdvice } from '../row.ts';
+import type { Convention } from './column-formats.ts';
 import { parseOffset, type TimeZone } from './time-zone.ts';
 
 export interface TimeFormat extends DateOptions {
+  readonly dateOrder?: Convention;
   /** The zone of times that have no offset. */
   readonly timeZone: TimeZone | undefined;
   /** From `--dst`: which of two instants a skipped or repeated local time means. */
@@ -98,8 +100,8 @@ function parseWritten(text: string, format: TimeFormat): WrittenTime | undefined
   };
 }
 
-/** Tries each order of year, month and day that the text allows. They must agree, unless `--dates` chooses one. */
-function parseDay(text: string, { dates, firstYear }: TimeFormat): string | undefined {
+/** Tries each order of year, month and day that the text allows. They must agree, unless `--dates` or the column chooses one. */
+function parseDay(text: string, { dates, firstYear, dateOrder }: TimeFormat): string | undefined {
   const iso = /^(\d{4})-?(\d\d)-?(\d\d)$/.exec(text);
   if (iso) return exactScalars.Date.parse(`${iso[1]}-${iso[2]}-${iso[3]}`);
   const parts = text.split(/[.,]? +|[./-]/);
@@ -121,8 +123,24 @@ function parseDay(text: string, { dates, firstYear }: TimeFormat): string | unde
   const chosen = dates !== undefined && dates !== 'text' ? readIn(dates) : undefined;
   if (chosen?.length === 0 && !isOpen && orders.some((order) => readIn(order).length > 0))
     throw new CellError(`${excerpt(text)} is not a valid date for --dates ${dates}`);
-  const days = [...new Set(chosen?.length ? chosen : orders.flatMap(readIn))];
+  if (chosen?.length) return chosen[0];
+  return chooseDay(
+    text,
+    new Map(orders.flatMap((order) => readIn(order).map((day) => [order, day]))),
+    isOpen ? undefined : dateOrder,
+  );
+}
+
+function chooseDay(
+  text: string,
+  byOrder: ReadonlyMap<string, string>,
+  column: Convention | undefined,
+): string | undefined {
+  column?.observe([...byOrder.keys()]);
+  const days = [...new Set(byOrder.values())];
   if (days.length < 2) return days[0];
+  const day = byOrder.get(column?.decide() ?? '');
+  if (day !== undefined) return day;
   throw new CellError(
     withOptionAdvice(
       `${excerpt(text)} may be ${days.join(' or ')}`,

@@ -9,6 +9,11 @@ import {
 import { objectText } from '../../../../base/json/tree.ts';
 import { exactScalars } from '../../../../data/models/exact-scalars.ts';
 import type { FieldType, RecordShape, ScalarName } from '../../../../data/models/model.ts';
+import {
+  storedValuesOf,
+  toCurrentLeaf,
+  toStoredLeaf,
+} from '../../../../data/models/stored-forms.ts';
 import { intRange } from '../../../../data/models/validation/misfit.ts';
 import { truncate } from '../../output/printable.ts';
 import { isRounded } from '../columns.ts';
@@ -38,8 +43,8 @@ const expectations: Readonly<Record<ScalarName, string>> = {
 };
 
 const nullWord = /^(?:|null|\\N)$/i;
-const trueWord = /^(?:t|true|1|y|yes|on|wahr|vrai|verdadero)$/i;
-const falseWord = /^(?:f|false|0|n|no|off|falsch|faux|falso)$/i;
+const trueWord = /^(?:t|true|1|y|yes|on|checked|✓|✔|☑|wahr|vrai|verdadero)$/i;
+const falseWord = /^(?:f|false|0|n|no|off|unchecked|☐|falsch|faux|falso)$/i;
 
 /** Returns true if any text is a valid value of the type, so that no word can stand for null without doubt. */
 export function isText(type: FieldType): boolean {
@@ -74,7 +79,7 @@ export class ValueReader {
       return JSON.stringify(cell);
     }
     const text = cell.trim();
-    const json = type.kind === 'enum' ? this.#readEnum(type.name, text) : undefined;
+    const json = type.kind === 'enum' ? this.#readEnum(type, text) : undefined;
     if (json !== undefined) return json;
     if (nullWord.test(text)) return 'null';
     return this.#read(type, cell, isNested) ?? this.#fail(type, excerpt(text));
@@ -149,8 +154,15 @@ export class ValueReader {
     return number && storedNumber(name, number);
   }
 
-  #readEnum(name: string, text: string): string | undefined {
-    const [value, other] = matchName(this.#shape.enums[name] ?? [], text, (item) => item);
+  /** Also accepts the former names of a renamed value. */
+  #readEnum(type: FieldType & { kind: 'enum' }, text: string): string | undefined {
+    const names = [
+      ...Object.keys(storedValuesOf(type) ?? {}),
+      ...(this.#shape.enums[type.name] ?? []),
+    ];
+    const [value, other] = new Set(
+      matchName(names, text, (item) => item).map((name) => String(toStoredLeaf(type, name))),
+    );
     // Punctuation matters in values such as `A+` and `A-`.
     if (value === undefined || !/^[\w][\w -]*(?<!-)$/.test(text)) return undefined;
     if (other === undefined) return quote(value);
@@ -183,7 +195,8 @@ export class ValueReader {
     if (type.kind === 'scalar') return expectations[type.name];
     if (type.kind === 'list') return 'a list such as ["a","b"] or {a,b}';
     if (type.kind === 'object') return `a JSON object with the fields of ${type.name}`;
-    return `one of ${truncate((this.#shape.enums[type.name] ?? []).join(', '), 200)}`;
+    const names = (this.#shape.enums[type.name] ?? []).map((name) => toCurrentLeaf(type, name));
+    return `one of ${truncate(names.join(', '), 200)}`;
   }
 }
 
@@ -202,6 +215,8 @@ function withAdvice(problem: string, type: FieldType, found: string): Phrase {
     return `${problem}. If the brackets are part of the first item, put that item in double quotes`;
   if (type.kind === 'scalar' && type.name.startsWith('Date') && /^"\d{5}(?:[.,]\d+)?"$/.test(found))
     return `${problem}. Format the column as dates in the spreadsheet, and save the file again`;
+  if (/^\{\s*"(?:_?seconds|__datatype__|__time__)"/.test(found))
+    return withOptionAdvice(problem, 'Pass --unwrap firestore');
   return found.startsWith('{"$') ? withOptionAdvice(problem, 'Pass --unwrap mongodb') : problem;
 }
 

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from 'node:v8';
-import type { Block, Spool } from '../../transfer/import/spool.ts';
+import type { Block, Spool } from '../import/spool.ts';
 
 const blockBytes = 32_768;
 
@@ -40,4 +40,24 @@ export function* inBatches<T>(items: Iterable<T>, size: number): Generator<T[], 
     batch = [];
   }
   if (batch.length > 0) yield batch;
+}
+
+/** A map of plain data that keeps only its keys in memory. */
+export class SpooledMap<T> {
+  readonly #spool: Spool;
+  readonly #blocks = new Map<string, Block>();
+
+  constructor(spool: Spool) {
+    this.#spool = spool;
+  }
+
+  set(key: string, item: T): void {
+    this.#blocks.set(key, this.#spool.append(serialize(item)));
+  }
+
+  getAll(keys: readonly string[]): readonly T[] {
+    return keys
+      .flatMap((key) => this.#blocks.get(key) ?? [])
+      .map((block) => deserialize(block()) as T);
+  }
 }
