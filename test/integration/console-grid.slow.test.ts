@@ -118,7 +118,7 @@ const hasFocus = (locator) => locator.evaluate((element) => element === document
 const editor = (page) => page.locator('.cell-editor > *');
 const rowOf = (page, key) =>
   page.getByRole('row').filter({ has: page.getByRole('link', { name: key, exact: true }) });
-const cell = (page, key, position) => rowOf(page, key).locator('td').nth(position);
+const cell = (page, key, position) => rowOf(page, key).locator('td:not(.select)').nth(position);
 const sortBy = (page, label) =>
   page.getByRole('columnheader', { name: label }).getByRole('button').click();
 

@@ -13,6 +13,7 @@ export const actions = {
   'add the row': '',
   'save the row': '',
   'delete the row': '',
+  'write the rows': '',
   'check the outcome': null,
   'create the keyspace': checkList,
   'save the settings': checkPage,

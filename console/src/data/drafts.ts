@@ -1,3 +1,4 @@
+import { creationDefault, toCurrentLeaf } from '../../../src/data/models/stored-forms.ts';
 import { exactScalarOf, exactScalars } from '../../../src/data/models/exact-scalars.ts';
 import { printFieldType } from '../../../src/data/models/field-types.ts';
 import type {
@@ -31,7 +32,11 @@ const scalarEditors: Readonly<Record<string, Editor>> = {
 
 export function editorOfType(type: FieldType, shape: RecordShape): Editor {
   if (type.kind === 'enum')
-    return { kind: 'choice', options: shape.enums[type.name] ?? [], isEnum: true };
+    return {
+      kind: 'choice',
+      options: (shape.enums[type.name] ?? []).map((name) => String(toCurrentLeaf(type, name))),
+      isEnum: true,
+    };
   if (type.kind === 'scalar') {
     const scalar = exactScalarOf(type);
     return scalar ? { kind: 'exact', scalar } : (scalarEditors[type.name] ?? { kind: 'json' });
@@ -157,7 +162,7 @@ export function parseField(
 ): Parsed {
   const parsed = parseDraft(editor, draft);
   if (!field || 'problem' in parsed || parsed.json !== undefined) return parsed;
-  if (isNew && (field.defaultValue !== undefined || !field.isRequired)) return parsed;
+  if (isNew && (creationDefault(field) !== undefined || !field.isRequired)) return parsed;
   if (!field.isRequired) return { json: 'null' };
   return field.type.kind === 'list' ? { json: '[]' } : { problem: 'This field is required.' };
 }

@@ -40,11 +40,8 @@ export interface Rejection {
 }
 
 /** A generated mutation of a model. It must declare `$consistency` and `$idempotencyKey`. */
-export interface RecordMutation {
-  readonly document: TypedDocumentString<
-    { readonly record: { readonly id: string } },
-    Readonly<Record<string, unknown>>
-  >;
+export interface RecordMutation<Payload = { id: string }> {
+  readonly document: TypedDocumentString<{ record: Payload }, Record<string, unknown>>;
   readonly variables: Readonly<Record<string, unknown>>;
 }
 
@@ -171,6 +168,8 @@ export class KeyWriter {
       return { kind: 'written', key: (await trackUncertainty(pending, sent)).record.id };
     } catch (error) {
       if (!(error instanceof RequestError && changedCodes.has(error.code))) throw error;
+      // A derived ID can be taken although the form has not named it.
+      if (write.key === '') throw error;
       const current = await this.#readLatest(write, write.level).catch(ignoreForbidden);
       if (!current) throw error;
       return reject(current);
@@ -246,7 +245,7 @@ function ignoreForbidden(error: unknown): undefined {
 }
 
 /** Returns a UUIDv7, from which the gateway derives record IDs that sort by time. */
-function randomKey(): string {
+export function randomKey(): string {
   const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0');
   const random = Array.from(crypto.getRandomValues(new Uint8Array(9)), (byte) => hex(byte, 2));
   const digits = hex(Math.floor(gatewayNowMs()), 12) + random.join('');

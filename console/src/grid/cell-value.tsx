@@ -1,7 +1,14 @@
 import type { Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
 import { UserText } from '../ui/user-text.tsx';
-import { appliesTo, cellOf, shortTime, unquoteDecimal, type Column } from './columns.ts';
+import {
+  appliesTo,
+  cellOf,
+  inCurrentForm,
+  shortTime,
+  unquoteDecimal,
+  type Column,
+} from './columns.ts';
 import { plainText } from '../data/drafts.ts';
 
 /** A cell shows less than this, and a value can be a megabyte long. */
@@ -25,7 +32,7 @@ export function JsonValue({ json }: { readonly json: string | undefined }) {
 export function CellValue({ row, column }: { readonly row: Row; readonly column: Column }) {
   const versions = versionsOf(row.current).filter((json) => appliesTo(column, json));
   const values = [...new Set(versions.map((json) => cellOf(column, json)))];
-  const fallback = column.field?.defaultValue;
+  const fallback = inCurrentForm(column, column.field?.defaultValue);
   return (
     <>
       {values.map((json, position) => (

@@ -1,8 +1,9 @@
+import { toCurrentForm } from '../../../src/data/models/stored-forms.ts';
 import { isDecimal } from '../../../src/base/json/decimal.ts';
 import { memberSpans, rootSource } from '../../../src/base/json/source.ts';
 import { isDecimalType } from '../../../src/data/models/exact-scalars.ts';
 import { namedTypeOf } from '../../../src/data/models/field-types.ts';
-import type { Field } from '../../../src/data/models/model.ts';
+import type { Field, RecordShape } from '../../../src/data/models/model.ts';
 import { fieldValue } from '../data/field-values.ts';
 import { childPath, namesIn } from '../../../src/base/json/pointer.ts';
 import { isObject } from '../data/versions.ts';
@@ -19,6 +20,8 @@ export interface Column {
   /** Set for a nested field that an index reads. It is edited through its parent's column. */
   readonly isNested?: true;
   readonly field?: Field;
+  /** The shape that `field` belongs to. */
+  readonly shape?: RecordShape;
 }
 
 /** The top-level paths that were found in values, in order of appearance, and whether each held a list. */
@@ -49,7 +52,7 @@ export function columnsOf(
 ): readonly Column[] {
   const indexed = new Set(indexes.flatMap(({ fields }) => fields));
   const own = model
-    ? model.shape.fields.map(typedColumn)
+    ? model.shape.fields.map((field) => ({ ...typedColumn(field), shape: model.shape }))
     : untypedColumns(observed, indexed, added);
   const nested = [...indexed].filter((path) => !own.some(({ indexPath }) => indexPath === path));
   return [
@@ -131,5 +134,15 @@ export function unquoteDecimal({ field }: Column, json: string | undefined): str
 
 /** Returns the JSON text of a cell, or undefined if the field is missing. */
 export function cellOf(column: Column, json: string): string | undefined {
-  return column.isNested ? fieldValue(json, column.path) : valueAt(json, column.path);
+  return column.isNested
+    ? fieldValue(json, column.path)
+    : inCurrentForm(column, valueAt(json, column.path));
+}
+
+/** Returns a stored value as the typed API shows it after a change of type, or the renaming of an enum value. */
+export function inCurrentForm(
+  { field, shape }: Column,
+  json: string | undefined,
+): string | undefined {
+  return json && field && shape ? toCurrentForm(shape, json, field.type) : json;
 }

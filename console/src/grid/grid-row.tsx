@@ -10,6 +10,7 @@ import { expiryOfKey } from '../data/expiry.ts';
 import { CellValue } from './cell-value.tsx';
 import { appliesTo, readOnlyReason, type Column } from './columns.ts';
 import { lostWrites } from './rows.ts';
+import { SelectCell, type Selection } from './use-selection.tsx';
 
 export interface RowActions {
   /** Opens the cell's editor, or says why the cell is read-only. */
@@ -25,16 +26,21 @@ interface GridRowProps {
   readonly showsExpiry: boolean;
   /** Undefined if the caller cannot write. */
   readonly actions: RowActions | undefined;
+  readonly selection: Selection | undefined;
   /** Returns the editor of a cell, if it has one. */
   readonly editorOf: (row: Row, column: Column) => ComponentChildren;
 }
 
-export function GridRow({ keyspace, row, columns, showsExpiry, actions, editorOf }: GridRowProps) {
+export function GridRow(props: GridRowProps) {
+  const { keyspace, row, columns, showsExpiry, actions, selection, editorOf } = props;
   const { inConflict, siblings, updatedAt } = row.current;
   const lost = lostWrites(row.current);
   const link = linkTo(['keys', keyspace, row.key]);
   return (
     <tr>
+      {selection && (
+        <SelectCell selection={selection} keys={[row.key]} label={`Select ${row.key}`} />
+      )}
       <th scope="row">
         <a class="mono" href={link} tabIndex={-1} title={row.key}>
           <UserText>{row.key}</UserText>

@@ -9,6 +9,7 @@ import type { GridQuery } from './query/grid-query.ts';
 import type { Scan } from './query/plan-query.ts';
 import type { Source } from './source.ts';
 import { useGridFocus } from './use-grid-focus.ts';
+import { SelectCell, type Selection } from './use-selection.tsx';
 
 interface GridTableProps {
   readonly source: Source;
@@ -20,6 +21,8 @@ interface GridTableProps {
   readonly scan: Scan | undefined;
   readonly onQuery: (query: GridQuery) => void;
   readonly actions: RowActions | undefined;
+  /** Undefined if rows cannot be selected. */
+  readonly selection: Selection | undefined;
   readonly editorOf: (row: Row, column: Column) => ComponentChildren;
   /** Receives the element for the messages of a cell's editor. */
   readonly panel: Ref<HTMLDivElement>;
@@ -28,7 +31,8 @@ interface GridTableProps {
 }
 
 export function GridTable(props: GridTableProps) {
-  const { source, columns, rows, isStale, query, scan, onQuery, actions, editorOf } = props;
+  const { source, columns, rows, isStale, query, scan, onQuery, actions, selection, editorOf } =
+    props;
   const container = useRef<HTMLDivElement>(null);
   const handlers = useGridFocus(container);
   const keyspace = source.keyspace.name;
@@ -40,6 +44,13 @@ export function GridTable(props: GridTableProps) {
         <table role="grid" aria-label={`Rows of ${keyspace}`} aria-busy={isStale} {...handlers}>
           <thead>
             <tr>
+              {selection && (
+                <SelectCell
+                  selection={selection}
+                  keys={rows.map(({ key }) => key)}
+                  label="Select all rows on this page"
+                />
+              )}
               <SortHeader {...sorting} />
               {columns.map((column) => (
                 <SortHeader key={column.path} {...sorting} column={column} />
@@ -61,7 +72,7 @@ export function GridTable(props: GridTableProps) {
             {rows.map((row) => (
               <GridRow
                 key={row.key}
-                {...{ keyspace, row, columns, showsExpiry, actions, editorOf }}
+                {...{ keyspace, row, columns, showsExpiry, actions, selection, editorOf }}
               />
             ))}
           </tbody>

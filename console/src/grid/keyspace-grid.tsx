@@ -9,6 +9,7 @@ import { plural } from '../ui/format.ts';
 import { Pager } from '../ui/pager.tsx';
 import { LevelSelect } from '../write/level-select.tsx';
 import { columnsOf, maxColumns, observe, type Observed } from './columns.ts';
+import { BatchActions } from './edit/batch-actions.tsx';
 import { useEditing } from './edit/use-editing.tsx';
 import { GridTable } from './grid-table.tsx';
 import { toSearch, type GridQuery } from './query/grid-query.ts';
@@ -18,6 +19,7 @@ import type { Scan } from './query/plan-query.ts';
 import { useGridRows } from './query/use-grid-rows.ts';
 import { readLevelOf, writeLevelOf, type Source } from './source.ts';
 import { Toolbar } from './toolbar.tsx';
+import { useSelection } from './use-selection.tsx';
 
 interface KeyspaceGridProps {
   readonly caller: Caller;
@@ -38,6 +40,7 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
   const editing = useEditing({ source, columns: known, loaded, onWritten: found.refetch });
   const { rows, columns, editorOf, panel } = editing;
   const canWrite = mayWrite(caller);
+  const selection = useSelection(source, rows, canWrite);
   const canManage = hasRole(caller, 'ADMIN');
   const onQuery = (next: GridQuery, options?: { replace: boolean }): void =>
     navigate(linkTo(['data', keyspace.name], toSearch(next)), options);
@@ -63,7 +66,7 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
       />
       <ListError list={found} />
       <GridTable
-        {...{ source, columns, rows, query, scan, onQuery, editorOf, panel }}
+        {...{ source, columns, rows, query, scan, onQuery, editorOf, panel, selection }}
         isStale={rows.length > 0 && !found.isCurrent}
         actions={canWrite ? editing.actions : undefined}
         empty={
@@ -73,6 +76,9 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
         }
       />
       <div class="grid-footer">
+        {selection && (
+          <BatchActions {...{ source, columns, selection }} onWritten={found.refetch} />
+        )}
         {plan.total && !total.error && (
           <p class="grid-total">{describeTotal(total.count, query)}</p>
         )}

@@ -3,11 +3,16 @@ import type { Index, Keyspace } from '../api/models.ts';
 import type { ConsistencyLevel } from '../api/operations.generated.ts';
 import { levelNames } from '../write/levels.ts';
 
+export interface GridModel extends Pick<Model, 'name' | 'names' | 'shape' | 'relations'> {
+  /** Undefined if the gateway predates batch mutations. */
+  readonly writeNames?: { readonly updateMany: string; readonly deleteMany: string };
+}
+
 /** The keyspace that a grid shows. */
 export interface Source {
   readonly keyspace: Keyspace;
   /** Undefined if the keyspace stores untyped values. */
-  readonly model: Pick<Model, 'name' | 'names' | 'shape' | 'relations'> | undefined;
+  readonly model: GridModel | undefined;
   readonly indexes: readonly Index[];
   /** Whether the caller is a USER, whom the gateway records as the author of a new row. */
   readonly isUser: boolean;

@@ -22,6 +22,14 @@ export function fieldErrors(
     const paths = fields.map((path) => namesIn(path).map((name) => childPath('', name))[0] ?? '');
     return new Map(paths.map((path) => [path, uniqueMessage(fields.length, details)]));
   }
+  const { derivedFrom } = model?.shape ?? {};
+  if (code === 'CONFLICT' && derivedFrom)
+    return new Map(
+      derivedFrom.map((name) => [
+        `/${name}`,
+        uniqueMessage(derivedFrom.length, { existingKey: details['key'] }),
+      ]),
+    );
   const fieldOf = (name: string) => model?.shape.fields.find((one) => currentName(one) === name);
   if (Array.isArray(details['fields']))
     return byColumn(details['fields'] as FieldError[], (name) =>

@@ -1,7 +1,8 @@
+import { creationDefault } from '../../../../src/data/models/stored-forms.ts';
 import { printFieldType } from '../../../../src/data/models/field-types.ts';
 import { TextField } from '../../ui/text-field.tsx';
 import { UserText } from '../../ui/user-text.tsx';
-import { readOnlyReason, type Column } from '../columns.ts';
+import { inCurrentForm, readOnlyReason, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import { DraftField, type DraftFieldProps } from '../../data/draft-input.tsx';
 import { isTimeEditor, plainText } from '../../data/drafts.ts';
@@ -26,7 +27,7 @@ export function ColumnField({ source, input, ...props }: ColumnFieldProps) {
         hint={hintOf(source, input, props.value)}
       />
     );
-  const fallback = isNew ? field?.defaultValue : undefined;
+  const fallback = isNew ? inCurrentForm(column, field && creationDefault(field)) : undefined;
   const isRequired = !!field?.isRequired && fallback === undefined && field.type.kind !== 'list';
   const placeholder = fallback === undefined ? undefined : `Default: ${plainText(fallback)}`;
   const hint = !field && props.value === '' ? '' : hintOf(source, input, props.value);

@@ -1,8 +1,9 @@
+import { toCurrentForm } from '../../../../src/data/models/stored-forms.ts';
 import { memberTexts } from '../../../../src/base/json/source.ts';
 import { differenceOf, isCountable } from '../../../../src/replication/merging/decimal.ts';
 import { elementsOf, objectText } from '../../../../src/base/json/tree.ts';
-import type { Field } from '../../../../src/data/models/model.ts';
-import { rootFields, typesOf } from '../../../../src/data/models/names.ts';
+import type { Field, RecordShape } from '../../../../src/data/models/model.ts';
+import { besideRecord, rootFields, typesOf } from '../../../../src/data/models/names.ts';
 import { RequestError } from '../../api/client.ts';
 import { TypedDocumentString, type StateFragment } from '../../api/operations.generated.ts';
 import type { RecordMutation } from '../../data/key-writer.ts';
@@ -46,18 +47,44 @@ export function recordMutation(model: Model, isLww: boolean, edit: RecordEdit): 
   return mutation(fields.update, [...target, ['input', `${types.updateInput}!`, named(input)]]);
 }
 
-type Argument = readonly [name: string, type: string, value: string];
+export type BatchModel = Required<Model>;
+
+interface BatchPayload {
+  readonly results: readonly {
+    readonly error: Readonly<Record<'code' | 'message' | 'outcome', string>> | null;
+  }[];
+}
+
+/** Builds a call to `updateXs`, or to `deleteXs` if `input` is null. `input` has the stored names of its fields. */
+export function batchMutation(model: BatchModel, ids: readonly string[], input: string | null) {
+  const { shape, writeNames } = model;
+  const selection = `results { error: ${besideRecord(model, 'error')} { code message outcome } }`;
+  const target: Argument = ['ids', '[ID!]', ids];
+  if (input === null) return mutation<BatchPayload>(writeNames.deleteMany, [target], selection);
+  const named = objectWithCurrentNames(shape, shape.fields, input);
+  return mutation<BatchPayload>(
+    writeNames.updateMany,
+    [target, ['input', `${typesOf(model).updateInput}!`, named]],
+    selection,
+  );
+}
+
+type Argument = readonly [name: string, type: string, value: unknown];
 
 /** The suffix sends the input as raw JSON text; see `serializeRequest`. */
 const variableOf = (name: string): string => (name === 'input' ? 'inputJson' : name);
 
-function mutation(field: string, args: readonly Argument[]): RecordMutation {
+function mutation<Payload>(
+  field: string,
+  args: readonly Argument[],
+  selection = 'id',
+): RecordMutation<Payload> {
   const all = [...args, ['consistency', 'ConsistencyLevel'], ['idempotencyKey', 'String']];
   const declared = all.map(([name, type]) => `$${variableOf(name)}: ${type}`).join(', ');
   const passed = all.map(([name]) => `${name}: $${variableOf(name)}`).join(', ');
   return {
     document: new TypedDocumentString(
-      `mutation WriteRecord(${declared}) { record: ${field}(${passed}) { id } }`,
+      `mutation WriteRecord(${declared}) { record: ${field}(${passed}) { ${selection} } }`,
     ),
     variables: Object.fromEntries(args.map(([name, , value]) => [variableOf(name), value])),
   };
@@ -67,16 +94,27 @@ function update({ shape }: Model, stored: string, changes: Changes): string {
   const members = shape.fields
     .filter(({ name }) => changes.has(`/${name}`))
     .map((field) => {
-      const [before, after = 'null'] = [readField(field, stored), changes.get(`/${field.name}`)];
+      const [before, after = 'null'] = [
+        readField(shape, field, stored),
+        changes.get(`/${field.name}`),
+      ];
       return [field.name, field.merge ? relativeInput(field, before, after) : after] as const;
     });
   return objectText(members);
 }
 
 /** Returns a field as the typed API reads it. */
-function readField({ name, isRequired, defaultValue }: Field, stored: string): string {
+function readField(
+  shape: RecordShape,
+  { name, type, isRequired, defaultValue }: Field,
+  stored: string,
+): string {
   const json = valueAt(stored, `/${name}`);
-  return (json === 'null' && isRequired ? undefined : json) ?? defaultValue ?? 'null';
+  return toCurrentForm(
+    shape,
+    (json === 'null' && isRequired ? undefined : json) ?? defaultValue ?? 'null',
+    type,
+  );
 }
 
 /** A counter or a set cannot be assigned. The write's context ensures that the difference is still the right one. */
@@ -104,5 +142,5 @@ function replacement({ name, shape }: Model, stored: string, changes: Changes): 
     throw new RequestError('BAD_USER_INPUT', message);
   }
   const changed = applyChanges(stored, changes);
-  return objectText(shape.fields.map((field) => [field.name, readField(field, changed)]));
+  return objectText(shape.fields.map((field) => [field.name, readField(shape, field, changed)]));
 }

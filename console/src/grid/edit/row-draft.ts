@@ -1,5 +1,5 @@
 import { childPath } from '../../../../src/base/json/pointer.ts';
-import { cellOf, readOnlyReason, type Column } from '../columns.ts';
+import { cellOf, inCurrentForm, readOnlyReason, type Column } from '../columns.ts';
 import type { Source } from '../source.ts';
 import type { Changes } from './changes.ts';
 import { describeField, describeJson, editorOf, parseField, toDraft } from '../../data/drafts.ts';
@@ -20,7 +20,10 @@ export function inputOf(
   stored: string | undefined,
 ): Input {
   const { field } = column;
-  const json = stored === undefined ? undefined : (cellOf(column, stored) ?? field?.defaultValue);
+  const json =
+    stored === undefined
+      ? undefined
+      : (cellOf(column, stored) ?? inCurrentForm(column, field?.defaultValue));
   const editor = editorOf(field, model?.shape, json);
   return { column, editor, initial: toDraft(editor, json), isNew: stored === undefined };
 }
@@ -44,6 +47,8 @@ export function hintOf({ model }: Pick<Source, 'model'>, input: Input, draft: st
   if (column.field?.setTo) return 'Enter the author’s user ID. An API key has none of its own.';
   if (model && column.field) {
     const format = describeField(column.field, editor, model.shape);
+    if (model.shape.derivedFrom?.includes(column.field.name))
+      return 'The ID is derived from this field, so it cannot be changed later.';
     return reason ? `${format} It cannot be changed later.`.trim() : format;
   }
   const parsed = parseInput(input, draft);

@@ -87,5 +87,5 @@ function isShownAtFields(
 ): boolean {
   const shown = ids.filter((id) => refused.has(id)).length;
   if (!error || shown === 0) return false;
-  return shown === refused.size || error.code === 'UNIQUE_VIOLATION';
+  return shown === refused.size || ['UNIQUE_VIOLATION', 'CONFLICT'].includes(error.code);
 }
