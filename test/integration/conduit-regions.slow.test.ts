@@ -287,7 +287,7 @@ import { mustSend, send, userToken } from '../support/user-requests.ts';
     await shows(ada, '.pages p, .favorite[aria-pressed=true]', ['13 articles']);
   });
 
-  test('keep pages and comments working during a cut, while a favorite waits', async () => {
+  test('keep pages, comments, favorites and follows working during a cut', async () => {
     const users = Object.entries({ ada, dan });
     await click(ada, 'Sign in');
     await fill(ada, { User: 'ada' }, 'Sign in');
@@ -299,18 +299,41 @@ import { mustSend, send, userToken } from '../support/user-requests.ts';
     await click(dan, 'Hello');
     await shows(dan, '.comment .text', ['Before']);
 
+    const toggleBoth = async (button, count, next) => {
+      const isSaved = async () => {
+        await dan.getByRole('button', { name: `${next} lovelace`, exact: true }).waitFor();
+        await shows(dan, '.favorite, [role=alert], .sync[data-waiting="0"]', ['', count]);
+      };
+      await favorite(dan).click();
+      await click(dan, `${button} lovelace`);
+      await isSaved();
+      await dan.reload();
+      await isSaved();
+    };
+    await toggleBoth('Follow', '1', 'Unfollow');
+    await shows(ada, '.favorite', ['1']);
+
     cluster.cut();
-    await dan.locator('.favorite').click();
+    // A reload with an empty outbox shows what the region has stored.
+    for (const [button, count, next] of [
+      ['Unfollow', '0', 'Follow'],
+      ['Follow', '1', 'Unfollow'],
+      ['Unfollow', '0', 'Follow'],
+      ['Follow', '1', 'Unfollow'],
+    ]) {
+      await toggleBoth(button, count, next);
+    }
     for (const [name, page] of users)
       await fill(page, { 'Your comment': `By ${name}` }, 'Post comment');
-    await shows(ada, '.sync[data-waiting="0"]', ['']);
-    await shows(dan, '.sync', ['1 change waits on this device']);
-    // After a reload, everything on the page comes from the region's own replicas, or from the outbox.
+    for (const [, page] of users) await shows(page, '.sync[data-waiting="0"]', ['']);
+    // After a reload, everything on the page comes from the region's own replicas.
     for (const [name, page] of users) {
       await page.reload();
       await shows(page, '.comments h2, .comment .text', ['2 comments', `By ${name}`, 'Before']);
     }
-    await shows(ada, '.favorite', ['0']);
+    await favorite(ada).click();
+    await shows(ada, '.favorite, .sync[data-waiting="0"]', ['', '2']);
+    await shows(dan, '.favorite', ['1']);
     await click(ada, 'Delete comment');
     await shows(ada, '.comment .text, .sync[data-waiting="0"]', ['', 'Before']);
     await click(ada, 'Conduit');
@@ -321,18 +344,21 @@ import { mustSend, send, userToken } from '../support/user-requests.ts';
     cluster.heal();
     for (const [, page] of users) {
       await shows(page, '.favorite, .comments h2, .comment .text', [
-        '1',
+        '2',
         '2 comments',
         'By dan',
         'Before',
       ]);
       await shows(page, '[role=alert], .sync[data-waiting="0"]', ['']);
     }
+    await goTo(ada, '/profile/lovelace');
+    await ada.getByText('3 followers').waitFor();
   });
 
   test('were never sent the other’s address, and ran without the replica', async () => {
     const [toAda, toDan] = site.received.map((messages) => messages.join());
     expect(toAda.match(/\w+@example\.com/g)).toContain('lovelace@example.com');
+    expect(toDan).toContain('"email":null');
     expect([/dan@/.test(toAda), /(ada|lovelace)@/.test(toDan)]).toEqual([false, false]);
     for (const page of [ada, dan]) expect(await texts(page, '[role=alert]')).toEqual([]);
     expect(toAda + toDan).not.toContain('trusted');

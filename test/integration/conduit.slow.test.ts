@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { derivedId } from '../../src/data/models/derived-id.ts';
 import { conduit, inProject } from '../support/conduit.ts';
 import { startDevCluster } from '../support/dev-cluster.ts';
 import { mustSend, send, userToken } from '../support/user-requests.ts';
@@ -80,7 +81,7 @@ describe('through the API', () => {
     `createArticle(input: { slug: "new", title: "t", description: "d", body: "b", tags: ${JSON.stringify(tags)} ${more} })`;
   const comment = (more = '') =>
     `createComment(input: { articleId: "article-13", body: "b" ${more} })`;
-  const models = ['Profile', 'Account', 'Follow', 'Article', 'Favorite', 'Comment'];
+  const models = ['Profile', 'Follow', 'Article', 'Favorite', 'Comment'];
   const stored = (model) =>
     `${model}: range(keyspace: "${model}") { edges { node { key current { value } } } }`;
   const everything = () => mustSend(`${origin}/graphql`, `{ ${models.map(stored).join(' ')} }`);
@@ -95,6 +96,8 @@ describe('through the API', () => {
   // Ben wrote article-2 and comment-3, follows Ada, and has favorited article-13. Ada wrote article-3 and comment-1.
   test('nobody can forge an author, a time or a count', async () => {
     const before = await everything();
+    const adas = (model, field) =>
+      before[model].edges.find(({ node }) => node.current.value[field] === 'ada').node.key;
     const invalid = 'BAD_USER_INPUT';
     const typed = [
       ['ben', article('authorId: "ada"')],
@@ -110,35 +113,36 @@ describe('through the API', () => {
       ['ben', 'deleteArticle(id: "article-3")'],
       ['ben', 'updateComment(id: "comment-1", input: { body: "Mine" })'],
       ['ben', 'deleteComment(id: "comment-1")'],
-      ['ben', 'createFavorite(input: { articleId: "article-13" })', 'UNIQUE_VIOLATION'],
-      ['ben', 'createFavorite(input: { articleId: "article-1", userId: "ada" })'],
-      ['ben', 'createFavorite(input: { articleId: "none" })'],
-      ['ben', 'deleteFavorite(id: "ada-likes-13")'],
-      ['ben', 'createFollow(input: { followeeId: "ada" })', 'UNIQUE_VIOLATION'],
-      ['ben', 'createFollow(input: { followeeId: "ben" })'],
-      ['ben', 'createFollow(input: { followeeId: "ben", followerId: "ada" })'],
-      ['ben', 'deleteFollow(id: "ada-follows-cleo")'],
+      ['ben', 'createFavorite(input: { articleId: "article-13" })', 'CONFLICT'],
+      ['ben', 'upsertFavorite(input: { articleId: "article-1", userId: "ada" })'],
+      ['ben', 'upsertFavorite(input: { articleId: "none" })', invalid],
+      ['ben', 'upsertFollow(input: { followeeId: "none" })', invalid],
+      ['ben', `deleteFavorite(id: "${adas('Favorite', 'userId')}")`],
+      ['ben', 'createFollow(input: { followeeId: "ada" })', 'CONFLICT'],
+      ['ben', 'upsertFollow(input: { followeeId: "ben" })'],
+      ['ben', 'upsertFollow(input: { followeeId: "ben", followerId: "ada" })'],
+      ['ben', `deleteFollow(id: "${adas('Follow', 'followerId')}")`],
       ['ben', 'updateProfile(id: "ada", input: { bio: "Mine" })'],
       ['ben', 'updateProfile(id: "ben", input: { username: "ADA" })', 'UNIQUE_VIOLATION'],
       ['ben', 'updateProfile(id: "ben", input: { image: "javascript:1" })', invalid],
-      ['ben', 'updateAccount(id: "ada", input: { email: "ben@example.com" })'],
+      ['ben', 'updateProfile(id: "ada", input: { email: "ben@example.com" })'],
       ['ben', 'createProfile(input: { id: "second", username: "second" })'],
-      ...['stranger', 'visitor'].flatMap((user) => [
-        [user, article()],
-        [user, comment()],
-        [user, 'createFavorite(input: { articleId: "article-1" })'],
-        [user, 'createFollow(input: { followeeId: "ada" })'],
+      ...[['stranger', invalid], ['visitor']].flatMap(([user, code]) => [
+        [user, article(), code],
+        [user, comment(), code],
+        [user, 'upsertFavorite(input: { articleId: "article-1" })', code],
+        [user, 'upsertFollow(input: { followeeId: "ada" })', code],
       ]),
     ].map(([user, field, code]) => [user, `${field} { id }`, code]);
     const edit = (path, value) =>
-      `update(keyspace: "Article", key: "article-2", changes: [{ path: "${path}", set: ${value} }])`;
+      `update(keyspace: "Article", key: "article-2", changes: [{ set: { path: "${path}", value: ${value} } }])`;
     const generic = [
       ['ben', edit('/authorId', '"ada"'), invalid],
       ['ben', edit('/createdAt', time), invalid],
       ['ben', edit('/updatedAt', time), invalid],
       [
         'ben',
-        'put(keyspace: "Favorite", key: "x", value: { articleId: "article-1", userId: "ada" })',
+        `put(keyspace: "Favorite", key: "${derivedId({ derivedFrom: ['userId', 'articleId'], fields: [] }, '{"userId":"ada","articleId":"article-1"}')}", value: { articleId: "article-1", userId: "ada" })`,
       ],
     ].map(([user, field, code]) => [user, `${field} { writeId }`, code]);
     const outcomes = [];
@@ -164,25 +168,31 @@ describe('through the API', () => {
   });
 
   test('only Ada learns anything about her email address', async () => {
-    const hers = 'accounts(where: { email: { startsWith: "ada@" } })';
     const probes = [
-      ['account(id: "ada") { email }', 'ada@'],
-      ['accounts { nodes { email } }', 'ada@'],
-      [`${hers} { totalCount }`, '"totalCount":1'],
-      ['accounts { aggregate { min { email } } }', 'ada@'],
-      ['accounts { groups(by: [email]) { key { email } } }', 'ada@'],
+      ['profile(id: "ada") { email }', 'ada@'],
+      ['profiles { nodes { email } }', 'ada@'],
+      ['profileByUsername(username: "ada") { email }', 'ada@'],
+      ['article(id: "article-3") { author { email } }', 'ada@'],
       [
-        '_entities(representations: [{ __typename: "Account", id: "ada" }]) { ... on Account { email } }',
+        '_entities(representations: [{ __typename: "Profile", id: "ada" }]) { ... on Profile { email } }',
         'ada@',
       ],
-      ['get(keyspace: "Account", key: "ada") { entry { current { value } } }', 'ada@'],
-      ['range(keyspace: "Account") { edges { node { current { value } } } }', 'ada@'],
+      ['get(keyspace: "Profile", key: "ada") { entry { current { value } } }', 'ada@'],
+      ['range(keyspace: "Profile") { edges { node { current { value } } } }', 'ada@'],
     ];
     for (const [field, sign] of probes) {
       const learns = async (user) =>
         JSON.stringify((await as(user, `{ ${field} }`)).data ?? null).includes(sign);
       const seen = [await learns('ada'), await learns('ben'), await learns('visitor')];
       expect([field, ...seen]).toEqual([field, true, false, false]);
+    }
+    for (const field of [
+      'profiles(where: { email: { startsWith: "ada@" } }) { totalCount }',
+      'profiles { aggregate { min { email } } }',
+      'profiles { groups(by: [email]) { key { email } } }',
+    ]) {
+      await mustSend(`${origin}/graphql`, `{ ${field} }`);
+      expect((await as('ben', `{ ${field} }`)).errors[0].extensions.code).toBe('BAD_USER_INPUT');
     }
   });
 });

@@ -1,7 +1,6 @@
-import { useMutation, useQuery } from '@apollo/client/react';
-import { MyAccountDocument, SaveSettingsDocument, SignUpDocument } from './api.generated.ts';
+import { useMutation } from '@apollo/client/react';
+import { SaveSettingsDocument, SignUpDocument } from './api.generated.ts';
 import { confirmed, Field, Form, type Inputs } from './form.tsx';
-import { Placeholder } from './parts.tsx';
 import { go, paths } from './routes.ts';
 import type { Me } from './session.ts';
 
@@ -37,10 +36,7 @@ export function SignUp({ id }: { id: string }) {
         result={result}
         onSubmit={({ text }) =>
           signUp({
-            variables: {
-              profile: { id, username: text('username') },
-              account: { id, email: text('email') },
-            },
+            variables: { profile: { id, username: text('username'), email: text('email') } },
           })
         }
       >
@@ -52,17 +48,16 @@ export function SignUp({ id }: { id: string }) {
 }
 
 export function Settings({ me }: { me: Me }) {
-  const query = useQuery(MyAccountDocument, { variables: { id: me.id } });
   const [save, result] = useMutation(SaveSettingsDocument, confirmed);
-  if (!query.data) return <Placeholder query={query} />;
   async function submit({ edited }: Inputs) {
     const image = edited('image');
     const profile = {
       username: edited('username'),
+      email: edited('email'),
       bio: edited('bio'),
       image: image === '' ? null : image,
     };
-    await save({ variables: { id: me.id, profile, account: { email: edited('email') } } });
+    await save({ variables: { id: me.id, profile } });
     go(paths.profile(profile.username ?? me.username));
   }
   return (
@@ -77,12 +72,7 @@ export function Settings({ me }: { me: Me }) {
           hint="An https:// address."
           defaultValue={me.image ?? ''}
         />
-        <Field
-          name="email"
-          label="Email"
-          hint={emailHint}
-          defaultValue={query.data.account?.email}
-        />
+        <Field name="email" label="Email" hint={emailHint} defaultValue={me.email ?? ''} />
       </Form>
     </div>
   );

@@ -12,7 +12,7 @@ export interface ReferringWrite extends RecordContent {
   readonly record: RecordWrite | undefined;
 }
 
-/** Resolves to the error for a write that adds a reference to a missing record. Rejects if it cannot tell. */
+/** Resolves to the error for a write that adds a reference to a missing record. Rejects if a lookup fails. */
 export type CheckReferences = (write: ReferringWrite) => Promise<StoreError | undefined>;
 
 export interface ReferenceCheck {
