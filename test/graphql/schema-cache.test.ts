@@ -65,6 +65,12 @@ describe('a schema that is larger than the cache', () => {
     expect(() => schema.prepareRole('USER')).toThrow(/to answer introspection.*larger heap/);
   });
 
+  test('is served if it fits without its upserts and batches, as it did in afb2d206', () => {
+    const cacheOf = (bytes) => lendingCache(bytes - 1_000);
+    expect(cacheOf(128_780).get().bytes).toBeGreaterThan(128_780);
+    expect(cacheOf(125_000).get).toThrow(/too large/);
+  });
+
   test('is refused, and not built again, if it does not fit at all', () => {
     const { cache, lender, get } = lendingCache(oneSchema / 2);
     expect(get).toThrow(/too large for this gateway to serve/);

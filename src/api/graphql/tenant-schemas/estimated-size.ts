@@ -9,6 +9,8 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import type { PushedSchema } from '../../../data/schemas/pushes/schema-records.ts';
+import type { ServedApi } from '../models/endpoints/served-api.ts';
+import { writeNamesOf } from '../models/writes/write-names.ts';
 import { isShared } from '../models/extend-sharing.ts';
 
 // Heap bytes on 64-bit V8, rounded up. `npm run bench -- models` compares the estimate with the heap.
@@ -27,6 +29,22 @@ export function estimateSchemaBytes(
   const own = Object.values(schema.getTypeMap()).filter((type) => !isShared(base, type));
   const characters = sdl.length + compiled.typeDefs.length;
   return countMembers(own) * bytesPerMember + characters * bytesPerCharacter;
+}
+
+/** For the members that the built-in API has gained along with upserts and batches. */
+const spareMembers = 12;
+
+/** Counts the part of a schema that its upserts and batches take. */
+export function estimateWriteBytes(schema: GraphQLSchema, { compiled, base }: ServedApi): number {
+  const names = [...writeNamesOf(compiled, base).values()].flatMap((one) =>
+    Object.values({ ...one }),
+  );
+  const mutations = schema.getMutationType()?.getFields() ?? {};
+  let count = countMembers(
+    [...names, '_RecordError', '_RecordErrorField'].flatMap((name) => schema.getType(name) ?? []),
+  );
+  for (const { args } of names.flatMap((name) => mutations[name] ?? [])) count += 1 + args.length;
+  return (count + spareMembers) * bytesPerMember;
 }
 
 export function estimateRoleBytes(roleSchema: GraphQLSchema): number {

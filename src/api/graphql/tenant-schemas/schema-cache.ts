@@ -72,7 +72,8 @@ export class SchemaCache {
   }
 
   #admit(source: Source, built: TenantSchema): TenantSchema {
-    if (built.bytes > this.#options.maxBytes) this.#refused.set(source.pushed, built.bytes);
+    if (built.bytes - built.exemptBytes > this.#options.maxBytes)
+      this.#refused.set(source.pushed, built.bytes);
     this.#checkNotRefused(source.pushed);
     return this.#keep(source, built);
   }

@@ -19,7 +19,12 @@ import { acceptHostContext } from '../extensions/host-context.ts';
 import { servedApi, type Api, type ServedApi } from '../models/endpoints/served-api.ts';
 import { buildModelSchema, createModelSchema } from '../models/model-schema.ts';
 import { createVisibleSchemas, type VisibleSchemas } from '../visible-schema.ts';
-import { estimateDocumentBytes, estimateRoleBytes, estimateSchemaBytes } from './estimated-size.ts';
+import {
+  estimateDocumentBytes,
+  estimateRoleBytes,
+  estimateSchemaBytes,
+  estimateWriteBytes,
+} from './estimated-size.ts';
 import { meterBatches, meterListRelations } from './list-relations.ts';
 import { withFormerRelations } from '../models/endpoints/former-relations.ts';
 import { FormerInputs, type Adapted } from '../models/endpoints/former-inputs.ts';
@@ -81,6 +86,11 @@ export class TenantSchema {
   readonly schema: GraphQLSchema;
   readonly isFallback: boolean;
   readonly visible: VisibleSchemas;
+  /**
+   * The part of `bytes` that is charged, but for which no schema is refused. An upgrade adds upserts and batches to
+   * stored schemas, and must not stop one from being served.
+   */
+  readonly exemptBytes: number;
   readonly #options: TenantSchemaOptions;
   readonly #sizing: Sizing;
   readonly #inputs: FormerInputs;
@@ -114,6 +124,7 @@ export class TenantSchema {
     meterBatches(this.schema, this.served, costOptions);
     if (options.isExtended) acceptHostContext(this.schema, base);
     this.#schemaBytes = estimateSchemaBytes(this.schema, base, pushed);
+    this.exemptBytes = estimateWriteBytes(this.schema, this.served);
     this.visible = createVisibleSchemas(options.introspection, (roleSchema) => {
       const bytes = estimateRoleBytes(roleSchema);
       if (this.bytes + bytes > options.maxBytes) this.#dropRoles();
@@ -149,7 +160,8 @@ export class TenantSchema {
     const { maxBytes } = this.#options;
     this.#maxRoleBytes ??= estimateRoleBytes(this.schema);
     const bytes = this.#schemaBytes + (this.#fallback?.bytes ?? 0) + this.#maxRoleBytes;
-    if (bytes <= maxBytes) return steps;
+    const copies = this.#fallback ? 3 : 2;
+    if (bytes - copies * this.exemptBytes <= maxBytes) return steps;
     throw schemaTooLargeError(
       'answer introspection or explain an invalid document',
       bytes,
@@ -172,7 +184,9 @@ export class TenantSchema {
     if (this.#fallback === undefined) {
       const maxBytes = this.#options.maxBytes / 2;
       const compiled =
-        this.#schemaBytes > maxBytes ? undefined : withFormerRelations(this.served.compiled);
+        this.#schemaBytes - this.exemptBytes > maxBytes
+          ? undefined
+          : withFormerRelations(this.served.compiled);
       const options = { ...this.#options, maxBytes, onResize: () => this.#options.onResize(this) };
       if (compiled && this.bytes > maxBytes) this.#dropRoles();
       this.#fallback = compiled

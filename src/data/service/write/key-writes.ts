@@ -1,7 +1,8 @@
 import { AbsentKeys } from '../../../replication/coordinator/write/absent-keys.ts';
 import type { AttemptConfirmer } from '../../../replication/coordinator/write/attempt-confirmer.ts';
-import { StoreError } from '../../../base/errors.ts';
-import { mapInSlices } from '../../../base/runtime/time-slices.ts';
+import { StoreError, withoutStack } from '../../../base/errors.ts';
+import { forEachLimited } from '../../../base/runtime/limiter.ts';
+import { inSlice } from '../../../base/runtime/time-slices.ts';
 import type { ReadCache } from '../cache/read-cache.ts';
 import { writeParentsFirst } from './parents-first.ts';
 import { inTurn } from '../records/validation-turns.ts';
@@ -50,6 +51,15 @@ export async function writeOne(
   return deps.requests.finish(scope, addTo(scope.session), result);
 }
 
+/** A typed write can take many rounds. If all started together, a busy gateway would finish none of them in time. */
+const maxRecordsInFlight = 128;
+
+function notStartedError(): StoreError {
+  const message =
+    'The batch timed out before it reached this record. Retry it, with fewer records or a longer "timeoutMs".';
+  return withoutStack(() => new StoreError('OVERLOADED', message));
+}
+
 /** The items run concurrently and fail alone, except as `writeParentsFirst` describes. */
 export async function writeMany(
   deps: KeyWriteDeps,
@@ -57,6 +67,7 @@ export async function writeMany(
   { keyspace, items, startsSession }: RequestArguments<'putMany'>,
 ): Promise<PutManyResult> {
   const { requests } = deps;
+  const { clock } = deps.coordinator;
   checkItems(items);
   const keys = items.map(({ key }) => key);
   const scope = await requests.start(call, keyspace, { path: 'write', keys, startsSession });
@@ -75,14 +86,16 @@ export async function writeMany(
     }
   };
   const results = await writeParentsFirst(deps, scope, items, async (ready) => {
-    // The patterns of a model's checks can make an item costly to validate.
-    const started = mapInSlices(deps.coordinator.clock, ready, (item) => {
-      const running = run(item);
-      // It is awaited only once all items have started.
-      running.catch(() => undefined);
-      return running;
+    const done: BatchItemResult[] = [];
+    const width = Math.min(ready.length, items[0]?.record ? maxRecordsInFlight : Infinity);
+    await forEachLimited(ready.entries(), width, async ([at, item]) => {
+      const isLate = at >= width && clock.monotonicMs() >= scope.resolved.plan.deadlineMs;
+      // The patterns of a model's checks can make an item costly to validate.
+      done[at] = isLate
+        ? failedItem(item.key, notStartedError())
+        : await inSlice(clock, () => run(item));
     });
-    return Promise.all(started instanceof Promise ? await started : started);
+    return done;
   });
   const isUntracked = !scope.isListed && !scope.isUnlistedOnQuorum;
   return requests.finish(scope, session, { results, isUntracked });

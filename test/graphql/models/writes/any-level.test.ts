@@ -30,6 +30,7 @@ const visitor = { ...me, role: 'USER' };
 
 const fields = 'id title topic authorId createdAt updatedAt seats';
 const payload = `{ id receipt { level } post { ${fields} } }`;
+const batch = '{ count receipt { level } }';
 const documents = {
   create: `mutation ($input: CreatePostInput!, $key: String, $level: ConsistencyLevel) {
     result: createPost(input: $input, idempotencyKey: $key, consistency: $level) ${payload} }`,
@@ -37,6 +38,9 @@ const documents = {
     result: updatePost(id: $id, input: $input, idempotencyKey: $key, consistency: $level) ${payload} }`,
   delete: `mutation ($id: ID!, $key: String, $level: ConsistencyLevel) {
     result: deletePost(id: $id, idempotencyKey: $key, consistency: $level) ${payload} }`,
+  createMany: `mutation { result: createPosts(inputs: [{ title: "a" }, { title: "b" }], idempotencyKey: "c") ${batch} }`,
+  updateMany: `mutation { result: updatePosts(where: {}, input: { title: "c" }, idempotencyKey: "u") ${batch} }`,
+  deleteMany: `mutation { result: deletePosts(where: { title: { eq: "c" } }) ${batch} }`,
   get: `query ($id: ID!, $level: ConsistencyLevel) { result: post(id: $id, consistency: $level) { ${fields} } }`,
   put: `mutation ($id: String!, $value: JSON!) {
     result: put(keyspace: "Post", key: $id, value: $value, overwrite: true) { receipt { level } } }`,
@@ -105,6 +109,14 @@ describe("a user's write runs at its own level", () => {
       ]);
     }
     expect(prepares()).toBe(before);
+  });
+
+  test('a cut-off region runs batches', async () => {
+    const { bench, create, us } = await open();
+    await create();
+    bench.isolated.add('us');
+    for (const name of ['createMany', 'createMany', 'updateMany', 'deleteMany'])
+      expect(await us(bob, name)).toMatchObject({ count: 2, level: 'LOCAL_QUORUM' });
   });
 
   test('a cut-off region allows, denies and hides as a connected one does', async () => {

@@ -46,9 +46,10 @@ function senderOf({ run }, caller) {
 function withBatches(caller, body, sdl = schemaOf()) {
   return withModels(sdl, (app) => {
     const stored = async (field) => {
-      const { data } = await app.run(
+      const { data, text } = await app.run(
         `{ tasks(first: 1000, consistency: ALL) { nodes { ${field} } } }`,
       );
+      if (!data) throw new Error(text);
       return data.tasks.nodes.map((task) => task[field]).toSorted((a, b) => (a < b ? -1 : 1));
     };
     /** Returns a `send` that runs `race` between its read and its write. */
@@ -283,3 +284,43 @@ test('a large batch at ONE returns a token only if that covers it', () =>
       [2, 1],
     ]);
   }));
+
+test('a batch that runs out of time leaves few outcomes unknown, and its retry completes it', () =>
+  withBatches(admin, async ({ send, stored, world }) => {
+    const create = (timeoutMs) =>
+      send(`createTasks(inputs: ${tasks(1_000)}, idempotencyKey: "k", timeoutMs: ${timeoutMs})`);
+    const { count, results } = await create(25);
+    const unknown = results.filter(({ error }) => error?.outcome === 'UNKNOWN').length;
+    expect(results.at(-1).error).toMatchObject({ code: 'OVERLOADED', outcome: 'NONE' });
+    expect(unknown).toBeLessThanOrEqual(128);
+    // Unlike a real replica, a simulated one counts as down after timeouts that are this short.
+    await world.sleep(10_000);
+    expect((await stored('id')).length).toBeLessThanOrEqual(count + unknown);
+    expect((await create(30_000)).count).toBe(1_000);
+  }));
+
+test('batches work with earlier names, partitions and derived IDs', () =>
+  withBatches(
+    ann,
+    async ({ send, run }) => {
+      const created = await send(
+        'createTasks(inputs: [{ team: "a", title: "a" }, { team: "a", name: "b" }, { team: "b", title: "too long" }])',
+      );
+      expect(created.codes).toEqual(['OK', 'CONFLICT', 'BAD_USER_INPUT']);
+      expect(created.results[2].error.field).toBe('title');
+      const update = 'updateTasks(where: { title: { eq: "a" } }, input: { name: "c" })';
+      expect((await send(update)).results).toMatchObject([
+        { id: created.ids[0], task: { title: 'c' } },
+      ]);
+      const { data } = await run(
+        'mutation { deleteTodos(where: { name: { eq: "c" } }) { count } }',
+      );
+      expect(data.deleteTodos.count).toBe(1);
+    },
+    `type Todo @model(partitionBy: "team") @renamed(from: "Task") @allow(to: [READ, CREATE, UPDATE]) {
+      id: ID! @generated(from: ["team", "owner"])
+      team: ID! @immutable
+      owner: ID! @createdBy
+      name: String! @renamed(from: "title") @check(maxLength: 5)
+    }`,
+  ));
