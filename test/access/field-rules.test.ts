@@ -28,8 +28,22 @@ describe.each(['MERGE', 'SIBLINGS'])('with %s', (conflicts) => {
         [boss, 'updateProfile(id: "ada", input: { role: "BANNED" })', 'OK'],
         [ada, 'updateProfile(id: "ada", input: { role: "MEMBER" })', 'FORBIDDEN'],
         [ada, 'updateProfile(id: "ada", input: { name: "Ada" })', 'OK'],
+        [ada, 'upsertProfile(id: "ada", input: { role: "ADMIN" })', 'FORBIDDEN'],
+        [ada, 'upsertProfile(id: "two", input: { role: "ADMIN" })', 'FORBIDDEN'],
+        [ada, 'upsertProfile(id: "two", input: { name: "Two" })', 'OK'],
       ])
         expect([field, await mutate(run, as, field)]).toEqual([field, code]);
+      const results = '{ results { error { code field } } }';
+      const { data } = await run(
+        `mutation {
+          createProfiles(inputs: [{}, { role: "ADMIN" }]) ${results}
+          updateProfiles(ids: ["ada"], input: { role: "ADMIN" }) ${results}
+        }`,
+        { as: ada },
+      );
+      const denied = { error: { code: 'FORBIDDEN', field: 'role' } };
+      expect(data.createProfiles.results).toEqual([{ error: null }, denied]);
+      expect(data.updateProfiles.results).toEqual([denied]);
       expect(await put(ada, 'ada', '{}')).toBe('FORBIDDEN');
       for (const value of ['{"r\\u006fle":"ADMIN"}', '{"role":"MEMBER","role":"ADMIN"}'])
         expect(await put(ada, 'new', value)).toBe('FORBIDDEN');
@@ -65,6 +79,7 @@ test('no generic edit or outdated deletion removes a guarded field alone', () =>
     expect(await edit('set', '', '{}')).toBe('FORBIDDEN');
     const context = store.contextOf((await store.get(ada, ref, {})).entry, ada);
     expect(await edit('set', '/name', '"Ada"')).toBe('OK');
+    await put(keyspace, 'ada', { role: 'BANNED', name: 'A' });
     await store.delete(ada, { ...ref, context }, {});
     expect(await stored(store)).toBeUndefined();
   }));
@@ -87,6 +102,25 @@ test('only a write whose field needs the stored record leaves its level', () =>
       expect([await update(bob, 'title'), await update(ada, 'note')]).toEqual(['ONE', 'ONE']);
       expect(await update(ada, 'state')).toBe('LINEARIZABLE');
       expect([await update(bob, 'note'), await update(ada, 'state')]).toEqual(['note', 'state']);
+    },
+  ));
+
+test('an upsert with a derived ID keeps its level, and cannot write a guarded field', () =>
+  withModels(
+    `type Mark @model ${open} { id: ID! @generated(from: "owner") owner: ID! @createdBy ${role}
+      note: String @allow(to: [READ], when: "value.owner == auth.sub") }`,
+    async ({ run }) => {
+      const upsert = (input) =>
+        run(
+          `mutation { upsertMark(input: ${input}, consistency: ONE) { receipt { level } mark { note role } } }`,
+          { as: ada },
+        );
+      expect((await upsert('{ role: "ADMIN" }')).code).toBe('FORBIDDEN');
+      for (const note of ['a', null])
+        expect((await upsert(`{ note: ${JSON.stringify(note)} }`)).data.upsertMark).toEqual({
+          receipt: { level: 'ONE' },
+          mark: { note, role: 'MEMBER' },
+        });
     },
   ));
 

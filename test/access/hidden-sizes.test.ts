@@ -64,7 +64,7 @@ async function repliesTo(
       const secret = hiddenChars > 0 ? 's'.repeat(hiddenChars) : undefined;
       await here.put('Note', id, { boardId: 'b', text: id.padEnd(1_000, '.'), secret });
     }
-    const sdl = schemaOf(model);
+    const sdl = schemaOf(model, model.kept);
     await here.push(sdl, { force: true });
     await world.sleep(3_000);
     const pushed = { version: 2, sdl, compiled: compile(sdl) };
@@ -94,12 +94,25 @@ test.each([
   ['an open model', {}],
   ['a rule on the value', { when: "value.boardId == 'b'" }],
   ['siblings', { settings: 'conflicts: SIBLINGS' }],
-])("with %s, a removed field changes none of a user's pages and limits", async (_title, model) => {
+  ['a private field', { kept: 'secret: String @allow(to: [READ], when: "id == auth.sub")' }],
+])("with %s, a hidden field changes none of a user's pages and limits", async (_title, model) => {
   const expected = await repliesTo(user('ada'), model, 0);
   const errors = Object.values(expected).filter((text) => typeof text === 'string');
   expect(errors).toEqual(Array(3).fill(expect.stringContaining('Response is too large')));
   for (const hiddenChars of [300, 30_000])
     expect(await repliesTo(user('ada'), model, hiddenChars)).toEqual(expected);
+});
+
+test('a private field counts for a user who reads it', async () => {
+  const kept = 'secret: String @allow(to: [READ], when: "has(auth.sub)")';
+  const request = `{ getMany(keyspace: "Note", keys: ${keysOf(4)}) { entries { current { value } } } }`;
+  const pages = ['first', 'last'].map((end) => `{ notes(${end}: 9) ${list} }`);
+  const replies = await repliesTo(user('ada'), { kept }, 4_000, [request, ...pages]);
+  expect(replies[request]).toContain('Response is too large');
+  expect(pages.map((one) => replies[one].notes)).toMatchObject([
+    { nodes: [{ id: 'n10' }, { id: 'n11' }], pageInfo: { hasNextPage: true } },
+    { nodes: [{ id: 'n28' }, { id: 'n29' }], pageInfo: { hasPreviousPage: true } },
+  ]);
 });
 
 test('it counts for an API key, which reads it, and toward the memory of every request', async () => {

@@ -380,6 +380,16 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     isInBackup: true,
   },
   {
+    name: '@allow on a field',
+    level: 12,
+    enable: `pushSchema(sdl: ${JSON.stringify('type Note @model @allow(to: [READ]) { id: ID! text: String @allow(to: [READ], when: "false") }')}) { applied }`,
+    proof: [
+      [put('key: "a", value: { text: "a" }', 'Note'), stored],
+      get('a', { text: 'a' }, 'Note'),
+    ],
+    isInBackup: true,
+  },
+  {
     name: '@searchable',
     level: 12,
     enable: 'pushSchema(sdl: "type Note @model { id: ID! text: String @searchable }") { applied }',

@@ -119,7 +119,11 @@ function checkIds({ child, parent, action }: Reference): Refusal | undefined {
   if (conditionsFor('DELETE').every((when) => tiesIdToUser(when) || holdsForAllRecords(when)))
     return undefined;
   const operation = action === 'CASCADE' ? 'DELETE' : 'UPDATE';
-  if (child.rules.some(({ allow, when }) => allow.includes(operation) && when === undefined))
+  const isGuarded = action !== 'CASCADE' && child.shape.fieldRules !== undefined;
+  if (
+    !isGuarded &&
+    child.rules.some(({ allow, when }) => allow.includes(operation) && when === undefined)
+  )
     return undefined;
   return {
     reason: `a user could create a ${parent.name} with the ID that someone else's ${child.name} refers to, and then delete it`,

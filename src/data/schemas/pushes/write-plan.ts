@@ -21,6 +21,7 @@ import { describeMinimum, levels } from '../../metadata/levels.ts';
 import { policies } from '../../metadata/policies.ts';
 import { fixableFields, hasUnfixedFields } from '../../metadata/keyspaces/fixed-fields.ts';
 import { lookupsOf } from './interim-rules.ts';
+import { rulesOfField } from '../../models/field-rules.ts';
 
 const operations = ['CREATE', 'UPDATE', 'DELETE'] as const;
 
@@ -101,7 +102,7 @@ function planWrite(subject: Subject): WritePlan {
     minimumLimit(subject),
     modelLimit(subject),
     moveLimit(subject),
-    ...(isForUsers ? [ruleLimit(subject), visitorLimit(subject)] : []),
+    ...(isForUsers ? [ruleLimit(subject), visitorLimit(subject), ...fieldLimits(subject)] : []),
   ];
   return {
     operation,
@@ -119,7 +120,7 @@ function planUpsert(subject: Subject): Omit<WritePlan, 'operation'> {
     ? [
         existenceLimit(subject),
         moveLimit(subject),
-        isForUsers ? upsertRuleLimit(subject) : undefined,
+        ...(isForUsers ? [upsertRuleLimit(subject), ...upsertFieldLimits(subject)] : []),
       ]
     : [];
   return describe(subject, [minimumLimit(subject), ...own], isForUsers ? undefined : 'upsert');
@@ -310,6 +311,62 @@ function ruleLimit(subject: Subject): Limit | undefined {
   const rest =
     operation === 'CREATE' ? undefined : fixedFieldsLimit(subject, fixedFieldsOf(model.shape));
   return rest && !rest.except ? rest : { ...limit, ...preparationLimit };
+}
+
+function fieldLimits({
+  model,
+  settings: { fixedFields, conflicts },
+  operation,
+}: Subject): readonly Limit[] {
+  const { merges } = policies[conflicts];
+  if (operation === 'UPDATE')
+    return limitsOfFieldRules(model, ['UPDATE', 'READ'], fixedFields ?? 'nothing');
+  const isWhole = merges ? fixedFields !== undefined : !isProtected(model.shape);
+  return operation === 'CREATE' && !isWhole ? limitsOfFieldRules(model, ['CREATE'], 'nothing') : [];
+}
+
+function upsertFieldLimits({ model }: Subject): readonly Limit[] {
+  const limits = limitsOfFieldRules(
+    model,
+    ['CREATE', 'UPDATE', 'READ'],
+    model.shape.derivedFrom ?? [],
+  );
+  const conditionsOf = (name: string, one: Operation): string =>
+    rulesOfField(model.shape, name, one)
+      .map(({ when }) => asUpserted(model, when))
+      .join() || 'true';
+  const uneven = model.shape.fields.flatMap(({ name }) =>
+    conditionsOf(name, 'CREATE') === conditionsOf(name, 'UPDATE') ? [] : name,
+  );
+  if (uneven.length === 0) return limits;
+  const cause = `the rules of ${nameFields(uneven)} allow only one of CREATE and UPDATE`;
+  return [...limits, { cause, except: {} }];
+}
+
+/** A field's rule limits only the writes that name the field. Clearing a private one also requires READ. */
+function limitsOfFieldRules(
+  model: Model,
+  needed: readonly Operation[],
+  known: Known,
+): readonly Limit[] {
+  const byVerb = Map.groupBy(model.shape.fields, ({ name }) => {
+    const reading = needed.find((one) =>
+      coveringRules(
+        { ...model, rules: rulesOfField(model.shape, name, one) },
+        one,
+        known,
+        known,
+      ).some(({ fields }) => fields.length > 0),
+    );
+    const isChecked = model.shape.references?.some(({ field }) => field === name);
+    return reading && (reading === 'READ' && !isChecked ? 'clears' : 'writes');
+  });
+  byVerb.delete(undefined);
+  return [...byVerb].map(([verb, fields]) => ({
+    cause: `it ${verb} ${nameFields(fields.map(({ name }) => name))}, whose own rule reads the record`,
+    fix: "Let a field's rule read only the ID, claims and fixed fields.",
+    except: {},
+  }));
 }
 
 const preparationLimit: Limit = {

@@ -28,6 +28,7 @@ import { countedText, withStoredElements } from './removed-members.ts';
 import { type Upsert } from './upsert.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
 import { fieldAt } from '../../models/validation/check-edits.ts';
+import { checkShares } from './private-shares.ts';
 
 interface RecordChange {
   readonly ref: RecordRef;
@@ -35,6 +36,7 @@ interface RecordChange {
   readonly action: RecordWrite['action'] | undefined;
   /** Undefined for a put or a deletion. */
   readonly edits: readonly Edit[] | undefined;
+  readonly isByUser?: boolean;
   readonly upsert?: Upsert | undefined;
 }
 
@@ -61,7 +63,10 @@ export function recordSchema(change: RecordChange): DocumentSchema {
       ...defaultsFor(shape, before, edits),
       ...withStoredElements(shape, before, edits),
     ],
-    countedText: (value, limit) => countedText(shape, value, limit),
+    countedText(after, limit, before) {
+      if (change.isByUser) checkShares(shape, { before, after, limit });
+      return countedText(shape, after, limit);
+    },
     checkResult(before, after) {
       if (before === null && upsert) checkRecord(shape, after, ref.key);
       else if (before === null) checkCreated(change, after);

@@ -9,6 +9,7 @@ import { countedText } from './removed-members.ts';
 import { resultOf } from '../../../base/runtime/pauses.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
 import { type Upsert } from './upsert.ts';
+import { checkShares } from './private-shares.ts';
 
 /**
  * The edits of a typed update in a keyspace that stores plain values. A consensus round turns them into a value. Such a
@@ -17,6 +18,7 @@ import { type Upsert } from './upsert.ts';
 export interface PlainEdits {
   readonly edits: readonly Edit[];
   readonly maxValueBytes: number;
+  readonly isByUser?: boolean;
 }
 
 /** The document exists only while the edits are applied, so any dot will do. */
@@ -25,12 +27,14 @@ const scratch = { dot: { actor: 'scratch', counter: 1 }, hasRecord: () => false 
 /** Returns the value of a record after the edits. Only an upsert's can be absent. Throws BAD_USER_INPUT or FORBIDDEN. */
 export function editRecord(
   before: Entry,
-  { edits, maxValueBytes }: PlainEdits,
+  { edits, maxValueBytes, isByUser }: PlainEdits,
   upsert: Upsert | undefined,
 ): string {
   const previous = (currentVersion(before) ?? before.live[0])?.value ?? null;
   const value = editedText(previous ?? '{}', upsert?.editsFor(previous) ?? edits);
   const { model } = before.keyspace;
+  if (model && isByUser)
+    checkShares(model, { before: previous, after: value, limit: maxValueBytes });
   checkValue(
     { ...before.keyspace, maxValueBytes },
     model ? countedText(model, value, maxValueBytes) : value,

@@ -46,6 +46,7 @@ import type {
   WriteOptions,
 } from '../store.ts';
 import { type Upsert } from '../records/upsert.ts';
+import { checkShares } from '../records/private-shares.ts';
 
 /** A write that takes longer checks its model again. A push that adds `onDelete` waits for the faster ones. */
 export const slowWriteMs = 1_000;
@@ -161,9 +162,10 @@ export function prepareWrite(
   const seen = verifyContext(signer, { keyspace, key }, args.context);
   const placed = cluster.placeClientKey(keyspace, key);
   const { checkLists, ...checkedFor } = listCheckOf(scope, placed);
-  const merging = mergingChangeOf(coordinator, keyspace, { args, seen, edits, upsert, checkLists });
+  const merging = mergingChangeOf(coordinator, scope, { args, seen, edits, upsert, checkLists });
   const plainCheck = merging ? undefined : checkLists;
   checkIfComplete(plainCheck, args, { value, protection });
+  if (!merging) checkPlainShares(scope, args, value);
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
@@ -198,7 +200,7 @@ export function prepareWrite(
     replacesCurrent: readsFirst,
     guard: args.guard,
     checkStored: args.checkStored,
-    record: prepareRecord(keyspace, args, edits, upsert),
+    record: prepareRecord(scope, args, edits, upsert),
     protection,
     checkLists: plainCheck,
     references: referenceCheckOf(scope, { key: placed, plan, value, edits, record: args.record }),
@@ -218,15 +220,27 @@ function checkIfComplete(
   if (value !== null && (!protection || record)) check?.(null, value);
 }
 
+/** In a model with private fields, a USER's whole record is always a new one. */
+function checkPlainShares(
+  { keyspace, caller }: RequestScope,
+  args: WriteOptions,
+  after: string | null,
+): void {
+  if (keyspace.model && after !== null && caller.role === 'USER')
+    checkShares(keyspace.model, { before: null, after, limit: sizeLimitOf(keyspace, args) });
+}
+
 function prepareRecord(
-  keyspace: Keyspace,
+  { keyspace, caller }: RequestScope,
   args: KeyRef & WriteOptions,
   edits: readonly Edit[] | undefined,
   upsert: Upsert | undefined,
 ): PreparedRecord | undefined {
   if (!args.record) return undefined;
   const isPlain = edits && !policies[keyspace.conflicts].merges;
-  const plainEdits = isPlain ? { edits, maxValueBytes: sizeLimitOf(keyspace, args) } : undefined;
+  const plainEdits = isPlain
+    ? { edits, maxValueBytes: sizeLimitOf(keyspace, args), isByUser: caller.role === 'USER' }
+    : undefined;
   return { ...args.record, plainEdits, upsert };
 }
 
@@ -293,7 +307,7 @@ function retryIdentity(
 
 function mergingChangeOf(
   { metrics }: Deps,
-  keyspace: Keyspace,
+  { keyspace, caller }: RequestScope,
   {
     args,
     seen,
@@ -316,7 +330,9 @@ function mergingChangeOf(
   const action =
     args.record?.action ?? (shape && edits && isProtected(shape) ? 'update' : undefined);
   return {
-    ...(shape && { schema: recordSchema({ ref, shape, action, edits, upsert }) }),
+    ...(shape && {
+      schema: recordSchema({ ref, shape, action, edits, upsert, isByUser: caller.role === 'USER' }),
+    }),
     checkLists,
     onPlain: () => metrics.writePaths.inc({ path: 'plain_document' }),
     edits: edits ?? 'PUT',

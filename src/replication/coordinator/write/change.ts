@@ -42,7 +42,7 @@ export interface DocumentSchema {
   completeEdits(before: string | null, edits: readonly Edit[]): readonly Edit[];
   checkResult(before: string | null, after: string): void;
   /** Returns the part of the value that counts toward the limit on its size. */
-  countedText?(value: string, limit: number): string;
+  countedText?(value: string, limit: number, before: string | null): string;
 }
 
 export interface MergingChange {

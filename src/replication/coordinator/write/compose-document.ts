@@ -416,7 +416,7 @@ function* checkDocument(
   }: Pick<MergingDocument, 'parts'> & { previous: string | null; value: string | null },
 ): Steps<void> {
   if (value === null) return;
-  checkSize(value, merging);
+  checkSize(value, previous, merging);
   checkPathChars(parts.reduce((sum, { at }) => sum + at.length, 0));
   yield;
   merging.schema?.checkResult(previous, value);
@@ -424,8 +424,12 @@ function* checkDocument(
   merging.checkLists?.(previous, value);
 }
 
-function checkSize(value: string, { keyspace, maxValueBytes: limit, schema }: MergingChange): void {
-  const bytes = Buffer.byteLength(schema?.countedText?.(value, limit) ?? value);
+function checkSize(
+  value: string,
+  previous: string | null,
+  { keyspace, maxValueBytes: limit, schema }: MergingChange,
+): void {
+  const bytes = Buffer.byteLength(schema?.countedText?.(value, limit, previous) ?? value);
   if (bytes <= limit) return;
   const message = cannot(
     'write to',

@@ -72,7 +72,7 @@ export async function authorizeWrite(
   const { keyspace } = request;
   checkKey(key);
   checkWriteOptions(write);
-  checkCurrentFields(keyspace.model, write);
+  checkCurrentFields(keyspace, write);
   const idempotencyKey = scopeIdempotencyKey(request.caller, write);
 
   const known = knownFieldsOf(request, write);

@@ -1,4 +1,6 @@
 import { failedItem } from '../../../data/service/request/request-scope.ts';
+import type { PageArguments } from '../../../data/service/indexes/index-api.ts';
+import { shownBytesOf } from '../../../data/service/records/shown-size.ts';
 import type { Signer } from '../../../data/service/signing/signer.ts';
 import type {
   BatchItemResult,
@@ -75,6 +77,38 @@ export class Responses {
     if (bytes > 0) meter?.add(bytes);
   }
 
+  /** Like `reveal`, and ends each page where the fields have filled it. The store has counted only the public ones. */
+  async revealPages(
+    request: UserRequest,
+    pages: readonly Page[],
+    { meter, queries }: { meter: ResponseSizeMeter | undefined; queries: readonly PageArguments[] },
+  ): Promise<readonly Page[]> {
+    const entries: Entry[] = [];
+    for (const { edges } of pages) for (const { entry } of edges) entries.push(entry);
+    let added = 0;
+    await this.reveal(request, entries, { add: (bytes) => void (added = bytes) });
+    // A typed query cuts its own pages from these.
+    if (added === 0 || !meter?.isForUser) return pages;
+    const { pageBytes } = request.deps.coordinator;
+    const cut = pages.map((page, at): Page => {
+      const { edges, receipt, hasNextPage, hasPreviousPage } = page;
+      const reverse = queries[at]?.last !== undefined;
+      let [bytes, kept] = [0, 0];
+      for (const { entry } of reverse ? edges.toReversed() : edges) {
+        const size = shownBytesOf(this.#revealed?.get(entry) ?? entry);
+        if (bytes < pageBytes) kept += 1;
+        else added -= size;
+        bytes += size;
+      }
+      if (kept === edges.length) return page;
+      return reverse
+        ? { edges: edges.slice(-kept), receipt, hasNextPage, hasPreviousPage: true }
+        : { edges: edges.slice(0, kept), receipt, hasNextPage: true, hasPreviousPage };
+    });
+    if (added > 0) meter.add(added);
+    return cut;
+  }
+
   /** The writes have been applied, so a failed lookup hides their entries instead of failing the request. */
   revealWritten(request: UserRequest, entries: readonly Entry[]): Promise<void> {
     return this.reveal(request, entries).catch((error: unknown) => {
@@ -117,8 +151,8 @@ export class Responses {
     return Object.assign(this.entries(result), { ticket: result.ticket });
   }
 
-  range(result: RangeResult): RangeResult {
-    return Object.assign(this.common(result), this.#rowsOf(result));
+  range(result: RangeResult, page: Page = result): RangeResult {
+    return Object.assign(this.common(result), this.#rowsOf(page));
   }
 
   pages({ pages, session }: FindEachResult): FindEachResult {

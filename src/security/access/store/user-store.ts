@@ -9,7 +9,6 @@ import type {
   Data,
   Entry,
   KeyWrite,
-  Page,
   RangeResult,
   Request,
   StoreLayer,
@@ -87,9 +86,9 @@ function createUserData(deps: AccessDeps): Data {
   });
   const scan = withRules(deps, async (request, page: PageRequest, call, responses) => {
     const result = await scanVisible(request, page, call);
-    if (hasPrivateFields(request))
-      await responses.reveal(request, entriesOf(result), call.responseSize);
-    return responses.range(result);
+    if (!hasPrivateFields(request)) return responses.range(result);
+    const options = { meter: call.responseSize, queries: [page] };
+    return responses.range(result, (await responses.revealPages(request, [result], options))[0]);
   });
   const write = withRules(deps, async (request, intended: KeyWrite, call, responses) => {
     const result = await writeKey(request, intended, call);
@@ -113,9 +112,10 @@ function createUserData(deps: AccessDeps): Data {
     find: scan,
     findEach: withRules(deps, async (request, args, call, responses) => {
       const result = await findEachVisible(request, args, call);
-      if (hasPrivateFields(request))
-        await responses.reveal(request, result.pages.flatMap(entriesOf), call.responseSize);
-      return responses.pages(result);
+      if (!hasPrivateFields(request)) return responses.pages(result);
+      const options = { meter: call.responseSize, queries: args.queries };
+      const pages = await responses.revealPages(request, result.pages, options);
+      return responses.pages({ pages, session: result.session });
     }),
     count: withRules(deps, async (request, args, call, responses) => {
       const result = await countVisible(request, args, call);
@@ -183,8 +183,6 @@ function createGetEach(
     return request.confirmRead(reading, () => allowsKeys(request, keys), readApart);
   });
 }
-
-const entriesOf = ({ edges }: Page): Entry[] => edges.map(({ entry }) => entry);
 
 async function areReadable(request: UserRequest, keys: readonly string[]): Promise<boolean> {
   return checkKeys(request, keys);

@@ -3,6 +3,8 @@ import { StoreError } from '../../../base/errors.ts';
 import { membersOf, sameJson } from '../../../base/json/equal.ts';
 import { namesIn } from '../../../base/json/pointer.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
+import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
+import { creationDefault } from '../../../data/models/stored-forms.ts';
 import { privateFieldsOf } from '../../../data/models/field-rules.ts';
 import type { Field, RecordShape } from '../../../data/models/model.ts';
 import { decide, type Access, type RuleVerdict } from '../../../data/rules/decide.ts';
@@ -25,8 +27,7 @@ const replacesPrivate: FieldVerdict = {
     'A USER cannot replace a whole record that has private fields. Use an update that names the fields to change.',
 };
 
-const needsRead =
-  'A field that is hidden from the user can only be given a new value. Leave it out to keep it.';
+const needsRead = 'This change also requires READ for the field. Leave it out to keep its value.';
 
 /** `access` has what is known of the record. Call it inside `settle`, or from a guard. */
 export function decideFields(
@@ -43,7 +44,7 @@ export function decideFields(
   if (!isNew && isWhole(write) && privateFieldsOf(model).length > 0) return replacesPrivate;
   let result = allowed;
   for (const field of ruledFieldsOf(model))
-    for (const operation of operationsOn(field, write, isNew)) {
+    for (const operation of operationsOn(keyspace, field, write, isNew)) {
       const rules = fieldRuleSetOf(keyspace, field.name, operation);
       const verdict =
         rules.length > 0
@@ -78,17 +79,37 @@ function isWhole(write: IntendedWrite): boolean {
   return write.value !== undefined || editsByField(write).has(undefined);
 }
 
-function operationsOn(field: Field, write: IntendedWrite, isNew: boolean): readonly Operation[] {
+function operationsOn(
+  keyspace: Keyspace,
+  field: Field,
+  write: IntendedWrite,
+  isNew: boolean,
+): readonly Operation[] {
   if (isNew && typeof write.value === 'string') return keepsDefault(field, write) ? [] : ['CREATE'];
   const edits = editsByField(write).get(field.name);
   if (!edits && !isWhole(write)) return [];
   if (isNew) return ['CREATE'];
-  // An upsert compares an immutable field with its stored value.
-  return !field.isImmutable && edits?.every(givesNewValue) ? ['UPDATE'] : ['UPDATE', 'READ'];
+  return !isCompared(keyspace, field) && edits?.every(givesNewValue)
+    ? ['UPDATE']
+    : ['UPDATE', 'READ'];
 }
 
-function keepsDefault({ name, defaultValue = 'null' }: Field, write: IntendedWrite): boolean {
-  return sameJson(givenMembers(write).get(name) ?? defaultValue, defaultValue);
+/** Returns true if even a new value can be refused, or free another, depending on the one that the field has. */
+function isCompared({ model, indexes = [] }: Keyspace, field: Field): boolean {
+  return (
+    field.isImmutable === true ||
+    model?.references?.some((reference) => reference.field === field.name) === true ||
+    indexes.some(
+      ({ unique, fields }) => unique && fields.some((path) => namesIn(path)[0] === field.name),
+    )
+  );
+}
+
+function keepsDefault(field: Field, write: IntendedWrite): boolean {
+  if (write.record?.shape.derivedFrom && !givenMembers(write).has(field.name)) return true;
+  // A member that a put leaves out reads as the field's first default, which a push may have replaced.
+  const given = givenMembers(write).get(field.name) ?? field.defaultValue;
+  return sameJson(given ?? 'null', creationDefault(field) ?? 'null');
 }
 
 /** Any other edit can fail because of the stored value, or may only repeat the null that stood for it. */
@@ -100,13 +121,14 @@ function givesNewValue({ kind, path, value }: Edit): boolean {
  * A push changes a keyspace before it publishes the schema. Until then, a typed mutation can name a field whose rules
  * have left the keyspace with it, or carry a former default. Throws CONTENDED for those, which clients retry.
  */
-export function checkCurrentFields(model: RecordShape | undefined, write: IntendedWrite): void {
+export function checkCurrentFields(keyspace: Keyspace, write: IntendedWrite): void {
+  const { model } = keyspace;
   const { shape, action } = write.record ?? {};
   if (!shape?.fieldRules || !model || action === 'delete') return;
   const isNew = action === 'create';
   const isOutdated = ruledFieldsOf(shape).some((field) => {
     const current = model.fields.find(({ name }) => name === field.name);
-    if (!current) return operationsOn(field, write, isNew).length > 0;
+    if (!current) return operationsOn(keyspace, field, write, isNew).length > 0;
     return isNew && keepsDefault(field, write) && !keepsDefault(current, write);
   });
   if (!isOutdated) return;

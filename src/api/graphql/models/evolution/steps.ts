@@ -59,10 +59,12 @@ function actionsFor(before: Model | undefined, after: Model): readonly PushActio
     showsDefaults: undefined,
     cascades: undefined,
     isParent: undefined,
+    fieldRules: undefined,
   });
   if (!isSame(fieldsOf(before), fieldsOf(after)))
     actions.push({ kind: 'UPDATE_SHAPE', shape: after.shape });
-  if (!isSame(before.rules, rules)) actions.push({ kind: 'UPDATE_RULES', rules });
+  if (!isSame([before.rules, before.shape.fieldRules], [rules, after.shape.fieldRules]))
+    actions.push({ kind: 'UPDATE_RULES', rules });
   return actions;
 }
 
