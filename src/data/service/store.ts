@@ -256,6 +256,8 @@ export interface WriteGuard {
   /** `newValue` is null for a deletion. */
   canWrite(before: Entry, newValue: string | null): boolean;
   canRead(before: Entry): boolean;
+  /** Returns true if even building the new value could reveal a private field, by failing. */
+  dependsOnHidden?(before: Entry): boolean;
   /** Returns whether the writer could replace a version with this value, and so resolve a conflict with it. */
   canReplace(value: string): boolean;
   /** Returns the verdict on changing or deleting any version that has the same `fields` as `before`. */

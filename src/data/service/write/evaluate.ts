@@ -140,7 +140,7 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
     return retryable && earlier === 'repeated'
       ? { kind: 'answer', result: { applied: true, overwritten: 0, isRepeated: true } }
       : refuse(earlier === 'repeated' ? existsError(refOf(before)) : earlier, { isHidden: true });
-  const refusal = checkExistence(write, before) ?? checkStored(write, before);
+  const refusal = checkBeforeBuilding(write, before);
   if (refusal) return refusal;
   const change = completeChange(write, before, time);
   const step = decideChange({
@@ -153,6 +153,18 @@ function decide(write: PreparedWrite, state: Cell, time: Time): Step {
   const isHidden =
     retryable && step.kind === 'write' && wasReplacedLongAgo(state, change.writeId, time.nowMs);
   return isHidden ? refuse(lateRetryError(keyspace.name)) : step;
+}
+
+function checkBeforeBuilding(write: PreparedWrite, before: Entry): Step | undefined {
+  return checkExistence(write, before) ?? checkStored(write, before) ?? checkHidden(write, before);
+}
+
+/** As after any other denial, the loser of a CAS still gets the state. */
+function checkHidden({ guard, expect }: PreparedWrite, before: Entry): Step | undefined {
+  if (!guard?.dependsOnHidden?.(before)) return undefined;
+  return expect && !meetsExpectation(before, expect) && guard.canRead(before)
+    ? { kind: 'answer', result: { applied: false, overwritten: 0, isUnrecorded: true } }
+    : refuse(guard.denial());
 }
 
 /**

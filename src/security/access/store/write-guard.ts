@@ -12,6 +12,7 @@ import {
   type Reason,
 } from './intended-write.ts';
 import { decideFields } from './written-fields.ts';
+import { hasPrivateFields } from '../private-fields.ts';
 
 export function createGuard(request: UserRequest, write: IntendedWrite): WriteGuard {
   const { key } = write;
@@ -27,6 +28,16 @@ export function createGuard(request: UserRequest, write: IntendedWrite): WriteGu
       const isAllowed = text === null ? request.allows('DELETE', before) : unmet === undefined;
       awaitsLookups = !isAllowed && request.lookups.hasMissing;
       return isAllowed;
+    },
+    dependsOnHidden(before) {
+      if (!hasPrivateFields(request) || write.value === null) return false;
+      const known = { exists: before.live.length > 0, values: request.valuesOf(before) };
+      const ofFields = decideFields(request, write, known, 'READ');
+      if (ofFields.verdict === 'ALLOW') return false;
+      // The reason would show that a hidden record exists.
+      unmet = request.allows('READ', before) ? ofFields : undefined;
+      awaitsLookups = request.lookups.hasMissing;
+      return true;
     },
     canReplace(text) {
       const newValue = new JsonInput(text);

@@ -29,11 +29,12 @@ const replacesPrivate: FieldVerdict = {
 
 const needsRead = 'This change also requires READ for the field. Leave it out to keep its value.';
 
-/** `access` has what is known of the record. Call it inside `settle`, or from a guard. */
+/** `access` has what is known of the record, and `only` skips the rules for other operations. Call it inside `settle`, or from a guard. */
 export function decideFields(
   request: UserRequest,
   write: IntendedWrite,
   { exists, ...access }: Omit<Access, 'operation' | 'key'> & { readonly exists: boolean },
+  only?: Operation,
 ): FieldVerdict {
   const { keyspace } = request;
   const { model } = keyspace;
@@ -44,7 +45,9 @@ export function decideFields(
   if (!isNew && isWhole(write) && privateFieldsOf(model).length > 0) return replacesPrivate;
   let result = allowed;
   for (const field of ruledFieldsOf(model))
-    for (const operation of operationsOn(keyspace, field, write, isNew)) {
+    for (const operation of operationsOn(keyspace, field, write, isNew).filter(
+      (one) => one === (only ?? one),
+    )) {
       const rules = fieldRuleSetOf(keyspace, field.name, operation);
       const verdict =
         rules.length > 0
@@ -87,7 +90,8 @@ function operationsOn(
 ): readonly Operation[] {
   if (isNew && typeof write.value === 'string') return keepsDefault(field, write) ? [] : ['CREATE'];
   const edits = editsByField(write).get(field.name);
-  if (!edits && !isWhole(write)) return [];
+  if (!edits && !isWhole(write))
+    return isNew && !write.record && !keepsDefault(field, write) ? ['CREATE'] : [];
   if (isNew) return ['CREATE'];
   return !isCompared(keyspace, field) && edits?.every(givesNewValue)
     ? ['UPDATE']
@@ -106,8 +110,7 @@ function isCompared({ model, indexes = [] }: Keyspace, field: Field): boolean {
 }
 
 function keepsDefault(field: Field, write: IntendedWrite): boolean {
-  if (write.record?.shape.derivedFrom && !givenMembers(write).has(field.name)) return true;
-  // A member that a put leaves out reads as the field's first default, which a push may have replaced.
+  // A member that a generic write leaves out reads as the field's first default, which a push may have replaced.
   const given = givenMembers(write).get(field.name) ?? field.defaultValue;
   return sameJson(given ?? 'null', creationDefault(field) ?? 'null');
 }
