@@ -102,6 +102,29 @@ describe('nothing happens to the children of a parent', () => {
     const { entry } = await store.get(caller, { keyspace: 'Board', key }, {});
     await store.delete(caller, { keyspace: 'Board', key, context: store.contextOf(entry) }, {});
   };
+
+  test("whose first deletion is unknown to the second one's replica", () =>
+    withCascades(
+      siblings,
+      async (site) => {
+        await site.fill(records);
+        const { store, keyspace } = site.at();
+        const ref = { keyspace: 'Board', key: 'absent' };
+        const [first] = site.world.owners(await keyspace('Board'), ref.key);
+        const server = site.world.servers.find(({ replica }) => replica.id === first);
+        for (const loop of site.loops) loop.stop();
+        server.crash();
+        const context = store.contextOf((await store.delete(caller, ref, {})).entry);
+        server.recover();
+        await site.settle(10_000);
+        await store.delete(caller, { ...ref, context }, { level: 'ONE' });
+        await site.killAll();
+        await site.settle(10_000);
+        await expectUntouched(site);
+      },
+      { withoutHints: true },
+    ));
+
   const atLevel = (level) => (site, key) => site.delete('Board', key, { level });
   const ways = [atLevel('ONE'), atLevel('QUORUM'), atLevel('LINEARIZABLE'), withContext];
 

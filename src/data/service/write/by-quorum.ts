@@ -4,21 +4,16 @@ import {
   emptyCell,
   join,
   ordinaryPart,
-  pastOf,
   seenOf,
   type Cell,
-  type Seen,
 } from '../../../replication/causality/cell.ts';
-import { PI } from '../../../replication/causality/dot.ts';
 import { hasPendingResolution, isBeingResolved } from '../../../replication/causality/outcomes.ts';
 import { hasCandidates } from '../../../replication/causality/provisional.ts';
-import { includes, merge, withoutActor } from '../../../replication/causality/version-vector.ts';
-import { cellsOf, outcomeOf } from '../../../replication/coordinator/attempt.ts';
+import { merge } from '../../../replication/causality/version-vector.ts';
 import { unmarkedVersion } from '../../../replication/coordinator/consensus/chosen-marker.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { PlacedKey, Plan } from '../../../replication/coordinator/plan.ts';
 import { read } from '../../../replication/coordinator/read/read.ts';
-import { callAll } from '../../../replication/coordinator/unknown-outcome/resolve.ts';
 import type { AttemptConfirmer } from '../../../replication/coordinator/write/attempt-confirmer.ts';
 import type { Change, MergingChange } from '../../../replication/coordinator/write/change.ts';
 import {
@@ -30,17 +25,17 @@ import {
   write as mintAndForward,
   type ReplicatedWrite,
 } from '../../../replication/coordinator/write/write.ts';
-import { cannot, StoreError } from '../../../base/errors.ts';
+import { StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
 import { documentFingerprints } from '../../../replication/merging/merged-cell.ts';
-import { CONSENSUS_ACTOR } from '../../../replication/merging/stored-document.ts';
 import type { RuleVerdict } from '../../rules/decide.ts';
 import { toEntry, toEntryInTurn } from '../entry.ts';
 import { policies } from '../../metadata/policies.ts';
 import { notFoundError } from '../records/record-errors.ts';
 import type { Entry, WriteGuard } from '../store.ts';
-import { mayCreateByEdits, withParentState } from './cascade-writes.ts';
+import { mayCreateByEdits, mayDeleteAbsentParent } from './cascade-writes.ts';
 import { checkExistence, checkStored, withKeptExpiry } from './evaluate.ts';
+import { findContext, findParentState } from './find-context.ts';
 import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
@@ -257,11 +252,11 @@ async function store(
   throwIfRefused(write.references);
   if (write.checkStored) await confirmStored(deps, write, states);
   const { current, majorityCell, found, nowMs } = states;
-  const { key, keyspace, retryable } = write;
+  const { key, keyspace } = write;
   const replaced = write.replacesCurrent ? current : undefined;
-  const guess = found ?? unlessConsensus(current);
-  let change: Change = { ...withParentState(write, current), ...(guess && { guess }) };
-  if (retryable && key.regions) change = { ...change, isRegional: true };
+  let change = changeOf(write, found ?? unlessConsensus(current));
+  if (mayDeleteAbsentParent(write))
+    change = { ...change, parentState: await findParentState(deps, write, current) };
   if (change.merging) {
     const known = withoutUnchosen(current, majorityCell);
     return writeDocument(deps, { key, plan, change, current: known, replaced });
@@ -284,6 +279,11 @@ async function confirmStored(
   const target = { keyspace: write.keyspace, key: write.key.ref.key };
   const refusal = checkStored(write, await toEntryInTurn(clock, target, { cell, nowMs }));
   if (refusal) throw refusal.error;
+}
+
+function changeOf({ change, key, retryable }: PreparedWrite, guess: Cell | undefined): Change {
+  const guessed = guess ? { ...change, guess } : change;
+  return retryable && key.regions ? { ...guessed, isRegional: true } : guessed;
 }
 
 /** A reader's view of a consensus version can differ from the stored one without changing the digest. */
@@ -569,43 +569,4 @@ function extendMerging(
   overrides: Partial<MergingChange>,
 ): { readonly merging?: MergingChange } {
   return merging ? { merging: { ...merging, ...overrides } } : {};
-}
-
-/**
- * Returns the ordinary writes that a MERGE writer has seen but `cell`, a majority's state, lacks. A write applies only
- * its differences from them, so without them it would neither store what it kept nor remove what it omitted.
- *
- * Throws QUORUM_UNAVAILABLE if a replica that did not respond may hold them.
- */
-async function findContext(
-  deps: Deps,
-  key: PlacedKey,
-  { seen, cell, plan }: { seen: Seen; cell: Cell; plan: Plan },
-): Promise<Cell> {
-  // A consensus version that a majority lacks was not chosen.
-  const wanted = withoutActor(withoutActor(seen.context, PI), CONSENSUS_ACTOR);
-  const isCovered = (cells: readonly Cell[]): boolean =>
-    includes(pastOf(cells.reduce(join, cell)), wanted);
-  if (isCovered([])) return emptyCell;
-  const round = await callAll(deps, key.targets, {
-    deadlineMs: plan.deadlineMs,
-    call: ({ replica }) => replica.read(key.ref, plan),
-    enough: (replies) => isCovered(replies.map((reply) => reply.cell)),
-  });
-  const cells = cellsOf(round.replies);
-  if (isCovered(cells) || cells.length === key.targets.length)
-    return ordinaryPart(cells.reduce(join, emptyCell));
-  throw new StoreError(
-    'QUORUM_UNAVAILABLE',
-    cannot(
-      'write to',
-      key.keyspace,
-      'no reachable replica has the version that the context was read from. Retry later, or read the key again and use the new context.',
-    ),
-    {
-      required: key.targets.length,
-      alive: cells.length,
-      perReplica: round.attempts.map((attempt) => outcomeOf(attempt)),
-    },
-  );
 }

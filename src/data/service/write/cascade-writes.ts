@@ -1,6 +1,5 @@
 /** Keeps clients' writes to children and parents from racing with a cascade. See docs/internals/cascades.md. */
 import {
-  emptyCell,
   ordinaryPart,
   unreplacedVersions,
   type Cell,
@@ -8,7 +7,6 @@ import {
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import { replicateCell } from '../../../replication/coordinator/read/read-covering.ts';
-import type { Change } from '../../../replication/coordinator/write/change.ts';
 import { wasAlwaysAbsent } from '../../../replication/coordinator/write/empty-deletions.ts';
 import type { Draft } from '../../../replication/paxos/proposer.ts';
 import { cannot, StoreError } from '../../../base/errors.ts';
@@ -85,10 +83,6 @@ export function mayRaceWithCascade(write: Write): boolean {
 export function mayDeleteAbsentParent({ keyspace, record, change }: Write): boolean {
   if (!keyspace.model?.isParent || record) return false;
   return change.value === null && !Array.isArray(change.merging?.edits);
-}
-
-export function withParentState(write: Write, parentState = emptyCell): Change {
-  return mayDeleteAbsentParent(write) ? { ...write.change, parentState } : write.change;
 }
 
 /** Marks a round's deletion of a parent that never existed, which must start no cascade. */

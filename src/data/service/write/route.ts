@@ -7,7 +7,7 @@ import { levels } from '../../metadata/levels.ts';
 import { policies } from '../../metadata/policies.ts';
 import { editsBoundedField } from '../records/protected-write.ts';
 import { createsGenerated } from '../records/record-write.ts';
-import { mayDeleteAbsentParent, mayRaceWithCascade } from './cascade-writes.ts';
+import { mayRaceWithCascade } from './cascade-writes.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 import { globalMajority, hasLocalMajority, isLocal, nearestMajority } from './write-quorums.ts';
 
@@ -188,9 +188,7 @@ export function marksChosenVersions({ model, conflicts, minimumWriteLevel }: Key
 }
 
 export function needsState(write: RoutedWrite): boolean {
-  const { replacesCurrent, change, record, plan } = write;
-  // The replica that mints a plain tombstone may lack the version that its context names.
-  if (!change.merging && !plan.sloppy && mayDeleteAbsentParent(write)) return true;
+  const { replacesCurrent, change, record } = write;
   return replacesCurrent || change.keepExpiry === true || (!record && triesFixedFields(write));
 }
 
