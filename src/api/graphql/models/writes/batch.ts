@@ -26,7 +26,7 @@ export async function writeBatch(
   const selection = { model: mutation.model, models, where: args.where, limit };
   const { ids, session, checkStored } = await findMatches(selection, request);
   runningCosts.get(info.variableValues)?.chargeMatches(info, ids.length);
-  // A token that nobody uses would only raise a large batch at ONE to a quorum.
+  // An unused token would only raise a large batch at ONE to a quorum.
   const hasSession = call.options.session !== undefined || startsSession(call, context, info);
   const waitedMs = (call.waitedMs ?? 0) + context.clock.monotonicMs() - startMs;
   const next = {
