@@ -4,6 +4,7 @@ import { useImports } from './import-support.ts';
 const sdl = `
   type Member @model { id: ID!  name: String  at: DateTime  teamId: ID  extra: JSON }
   type Bill @model { id: ID! @generated  title: String  due: Date  sum: Decimal  isPaid: Boolean! @default(value: true) }
+  type Setting @model { id: ID! @generated  key: String  rank: Int }
   type OldLike @model { id: ID!  userId: ID!  postId: ID! }
   type Like @model { id: ID! @generated(from: ["userId", "postId"])  userId: ID! @immutable  postId: ID! @immutable }`;
 const { load, stored, run, push } = useImports(sdl);
@@ -55,6 +56,19 @@ describe('rows without IDs', () => {
       expect(await load('OldLike', file)).toMatch(/^Line \d: .*--key user_id,post_id.*\nNothing/);
     },
   );
+
+  test('can have a field named "key"', async () => {
+    const csv = 'key,rank\na,1\na,2\n';
+    expect(await load('Setting', csv, '--dry-run')).toMatchObject({
+      replaced: 1,
+      err: expect.stringMatching('--ignore id'),
+    });
+    expect(await load('Setting', csv, '--ignore', 'id')).toMatchObject({ written: 2 });
+    expect(await load('Setting', [{ key: 'b', rank: 1 }])).toMatchObject({ written: 1 });
+    expect(await load('Setting', (await run(['export', 'Setting'])).out)).toMatchObject({
+      kept: 3,
+    });
+  });
 
   test('get their derived IDs, and so do the exports of another model on request', async () => {
     expect(await load('Like', dumpOf('likes'))).toMatchObject({ written: 2, err: '' });

@@ -53,7 +53,7 @@ export function firestoreDocuments(
   return splitByShape(chunks, { first, inner, choice }, shape, notify);
 }
 
-/** Tells a sequence of documents, documents by ID, and collections by name apart by their first member names. */
+/** Distinguishes a sequence of documents, documents by ID, and collections by name from their first member names. */
 function splitByShape(
   chunks: AsyncIterable<string>,
   { first, inner, choice }: { first: string; inner: string | undefined; choice: TableChoice },
@@ -100,7 +100,7 @@ export function fromFirestore(
       notify(
         'subcollections',
         line,
-        `leaving out the subcollection ${excerpt(child)}. Export it to a file of its own.`,
+        `leaving out the subcollection ${excerpt(child)}. Export it to a separate file.`,
       );
     members.delete(holder);
   }

@@ -6,7 +6,13 @@ import type { Origin } from '../csv/origin.ts';
 import type { CsvRecord } from '../csv/records.ts';
 import { FileError } from '../decode.ts';
 import { excerpt, shellQuote, type Row } from '../row.ts';
-import { ModelTable, findKeyColumns, type Input, type ModelOptions } from './model-table.ts';
+import {
+  ModelTable,
+  findKeyColumns,
+  idFieldsOf,
+  type Input,
+  type ModelOptions,
+} from './model-table.ts';
 
 /** Returns true if the columns are those of a model's table, and not the `key` and `value` of an export. */
 export function isModelTable(names: readonly string[], options: ModelOptions): boolean {
@@ -59,11 +65,21 @@ function keyIndexesOf(
   line: number,
   options: ModelOptions,
 ): readonly number[] {
-  const { keyColumn } = options;
+  const { keyColumn, shape, ignored, notify } = options;
   const indexes = findKeyColumns(names, options);
+  const keyIndex = indexOfColumn(names, 'key');
+  // Earlier releases stored such a table under these IDs, so new ones would duplicate its records.
+  if (indexes.length + idFieldsOf(shape).length === 0 && keyIndex >= 0 && !ignored.includes('id')) {
+    notify(
+      'unusual keys',
+      line,
+      'the column "key" is also the ID. Pass --ignore id to generate IDs instead.',
+    );
+    return [keyIndex];
+  }
   if (!indexes.includes(-1)) return indexes;
   if (keyColumn === undefined) {
-    if (indexOfColumn(names, 'key') >= 0) return [indexOfColumn(names, 'key')];
+    if (keyIndex >= 0) return [keyIndex];
     throw new FileError(line, noKeyColumn({ cells: names }, { keyColumn, defaultKey: 'id' }));
   }
   const missing = keyColumn.split(',')[indexes.indexOf(-1)];

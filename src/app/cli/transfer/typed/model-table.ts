@@ -81,7 +81,7 @@ export function findKeyColumns(names: readonly string[], options: ModelOptions):
   const candidates = matchPaths(shape, ownId).length > 0 ? ['id'] : ['id', ownId];
   const found = candidates.map((name) => findColumn(targets, name)).find((index) => index >= 0);
   if (found !== undefined) return [found];
-  return !generatesIds(shape) || hasExportedKey(targets, options) ? [-1] : [];
+  return !generatesIds(shape) || hasExportedKey(targets, shape) ? [-1] : [];
 }
 
 /** Returns whether `--ignore id` discards the file's IDs, in whichever column or member they are. */
@@ -90,18 +90,20 @@ export function replacesIds({ shape, ignored }: ModelOptions): boolean {
 }
 
 /** Returns whether a column named `key` holds the ID, as in an export, and not a field. */
-function hasExportedKey(names: readonly string[], { shape, ignored }: ModelOptions): boolean {
+function hasExportedKey(names: readonly string[], shape: RecordShape): boolean {
   const has = (name: string): boolean => indexOfColumn(names, name) >= 0;
   if (!has('key')) return false;
   if (matchPaths(shape, 'key').length === 0) return true;
-  // Unless the model's IDs depend on its fields, such a column is both.
-  if (idFieldsOf(shape).length === 0) return !ignored.includes('id');
-  // An export has those fields inside its value.
+  // An export has the fields inside its value.
+  const fills = (name: string): boolean =>
+    idFieldsOf(shape).length > 0
+      ? fillsIdField(name, shape)
+      : name !== 'expiresAt' && matchPaths(shape, name).length > 0;
   const others = names.filter((name) => !isNamed(name, 'key') && !isNamed(name, 'value'));
-  return (has('value') || has('siblings')) && !others.some((name) => fillsIdField(name, shape));
+  return (has('value') || has('siblings')) && !others.some(fills);
 }
 
-function idFieldsOf({ derivedFrom, partitionBy }: RecordShape): readonly string[] {
+export function idFieldsOf({ derivedFrom, partitionBy }: RecordShape): readonly string[] {
   return derivedFrom ?? (partitionBy === undefined ? [] : [partitionBy]);
 }
 

@@ -10,7 +10,6 @@ import { collate } from '../../../../replication/indexing/terms.ts';
 import { RejectedError } from '../../client/graphql-client.ts';
 import type { Destination, UniqueIndex } from '../import/destination.ts';
 import type { Version } from '../import/versions.ts';
-import { excerpt } from '../row.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { idOf, type Change, type CheckContext, type Need, type Needs } from './change.ts';
 import { inBatches, SpooledList } from './spooled-list.ts';
@@ -80,7 +79,7 @@ function describe(
     const field = shape?.fields.find((one) => one.name === namesIn(path)[0]);
     return `"${field ? currentName(field) : path}"`;
   });
-  const other = `${line === undefined ? 'the stored ' : ''}${shape ? 'record' : 'key'} ${excerpt(key)}`;
+  const other = `${line === undefined ? 'the stored ' : ''}${shape ? 'record' : 'key'} ${JSON.stringify(key)}`;
   const where = line !== undefined && command === 'import' ? ` on line ${line}` : '';
   return `${names.join(' and ')} must be unique, but ${other}${where} has the same value. Change one of them (UNIQUE_VIOLATION in index "${name}").`;
 }
