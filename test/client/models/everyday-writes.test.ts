@@ -98,6 +98,10 @@ describe('an upsert', () => {
       await pass(10);
     }
     expect([total.join(), list.join()]).toEqual(['1,2,1,2', '0,1 1,0,1 1,1 2']);
+    // A tab of an earlier release must not send the deletion without the upsert before it.
+    expect([...rows.values()].map(({ text }) => JSON.parse(text).formatVersion)).toEqual([
+      6, 6, 6, 6,
+    ]);
     await reload();
     const after = [await watch(count), await watch(mine)];
     for (const seen of after) seen.splice(0, seen.length - 1);
@@ -288,15 +292,19 @@ describe('a batch with "where"', () => {
     expect([seen.at(-1), await stored(tasks)]).toEqual(['4 10 d0 e0 f0', '4 10 d0 e0']);
   });
 
-  test('is applied once after a lost response', async () => {
+  test.each([
+    [
+      'mutation { updateTasks(where: { due: { lt: 25 } }, input: { votes: { increment: 1 } }) { count } }',
+      '6 a1 b1 c0',
+    ],
+    [clear, '4 c0 d0 e0'],
+  ])('is applied once and shown after a lost response: %s', async (text, expected) => {
     await start();
     const seen = await watch(tasks, { live: false });
     world.network.fate = () => ({ isLost: writes().length === 0 });
-    void send(
-      'mutation { updateTasks(where: { due: { lt: 25 } }, input: { votes: { increment: 1 } }) { count } }',
-    );
+    void send(text);
     await pass(5_000);
-    expect([writes().length, seen.at(-1)]).toEqual([2, '6 a1 b1 c0']);
+    expect([writes().length, seen.at(-1)]).toEqual([2, expected]);
   });
 
   test.each([

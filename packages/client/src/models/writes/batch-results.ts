@@ -136,13 +136,18 @@ export function joinResponses(
 }
 
 /** Adds the refusals that the application's document does not select to the response's errors. */
-export function withUnseenRefusals(request: Request, response: Response): Response {
-  const unseen = writtenFields(request).flatMap(({ key, fields }) => {
+export function withUnseenRefusals(
+  catalog: ModelCatalog,
+  request: Request,
+  response: Response,
+): Response {
+  const unseen = writtenFields(request).flatMap(({ key, name, fields }) => {
+    const model = catalog.root('mutation', name)?.model;
+    const errorName = model ? besideRecord(model, 'error') : 'error';
     const isSelected =
       named(fields, 'errorCount').length > 0 ||
       named(fields, 'results').some(
-        (list) =>
-          list.key !== outcomesKey && list.fields.some(({ name }) => /^error_?$/.test(name)),
+        (list) => list.key !== outcomesKey && named(list.fields, errorName).length > 0,
       );
     return isSelected
       ? []

@@ -43,9 +43,9 @@ function derivedId(model: Model, { input, user }: Creation): string {
   const record = withDefaults(model, fields, membersOf(input));
   const values = derivedFrom.map((stored) => {
     const field = fields.find(({ name, storedAs = name }) => storedAs === stored);
-    return field && toStoredLeaf(field.type, record[field.name] ?? subOf(user));
+    return field && valueText(model, field.type, record[field.name] ?? subOf(user) ?? null);
   });
-  return prefixOf(model, record, user) + digestOf(JSON.stringify(values)).slice(0, 32);
+  return prefixOf(model, record, user) + digestOf(`[${values.join()}]`).slice(0, 32);
 }
 
 const subOf = (user: Creation['user']) => (user ? (JSON.parse(user) as unknown[])[1] : undefined);

@@ -30,6 +30,7 @@ import { combineUpdates } from './combine.ts';
 import { ownRequest, sendEither } from './own-request.ts';
 import {
   editsOf,
+  isNewer,
   isQueueable,
   mutationFormat,
   planMutation,
@@ -182,6 +183,7 @@ export class ModelWrites {
     const variables = withoutReadOnlyMembers(models, current);
     const draftIds = renamed(draftIdsOf(context), this.#renamings);
     const planned = planMutation({ ...request, variables }, context['headers'], draftIds);
+    if (this.queue.writes.some(isNewer)) planned.followsNewer = true;
     const typed = typedFieldsOf(models, request);
     if (writtenFields(request).some(({ args }, at) => typed[at] && args['where']))
       planned.hasFilter = true;
@@ -443,11 +445,14 @@ export class ModelWrites {
       isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
       send: async ({ quorateOnRetry }) => {
         const startedAt = data.tick();
+        // A repeated `where` no longer returns the records that have stopped matching.
+        let lacksResults = false;
         const context = {
           headers,
           ...this.#callers.get(mutation)?.first.context,
           quorateOnRetry: (error: unknown) => {
             quorateOnRetry(error);
+            lacksResults = mutation.hasFilter === true;
             if (waitsAlone(error)) this.#stall(mutation);
           },
           quorateApi: otherApi,
@@ -473,7 +478,7 @@ export class ModelWrites {
         const apply = (): Response => {
           if (!otherApi && extensionOf(response))
             models.accept(stored, response, { kind: 'write', startedAt });
-          else if (!otherApi) transport.refetchQueries();
+          if (!otherApi && (lacksResults || !extensionOf(response))) transport.refetchQueries();
           settle(outcomes, (edit, error) => this.#noteRejection([edit], error));
           return joinResponses(stored, this.#partial.get(mutation), response);
         };
@@ -498,7 +503,7 @@ export class ModelWrites {
   #report({ edits }: PendingMutation, request: Request, response: Response): Response {
     const errors = edits.flatMap(({ error }) => error ?? []);
     if (errors.length > 0) this.#deps.outbox.report(errorsOf({ errors }));
-    return withUnseenRefusals(request, response);
+    return withUnseenRefusals(this.#models.catalog, request, response);
   }
 
   /** A custom mutation has no idempotency key, so it gets a single attempt. */

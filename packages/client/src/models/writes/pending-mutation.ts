@@ -39,6 +39,8 @@ export interface PendingMutation extends Queued, Update {
   readonly headers: Values;
   readonly isTransaction: boolean;
   readonly hasBatch?: true;
+  /** Set if it was queued behind a mutation that earlier releases leave stored. They must not send this one first. */
+  followsNewer?: true;
   /** Set if a batch has `where`. Such a mutation is neither stored nor retried later, when other records would match. */
   hasFilter?: true;
   /** The endpoint whose names the document uses. Default: `main`. */
@@ -66,12 +68,16 @@ export const mutationIdPrefix = 'mutation/';
 /** Versions 1 and 4 belong to the hooks. Earlier releases would drop `rest` (3), ignore `api` (5) or misread the edits (6). */
 export const mutationFormat: JournalFormat<PendingMutation> = {
   versions: [2, 3, 5, 6],
-  versionOf({ hasBatch, edits, api, rest }) {
-    if (hasBatch || edits.some(({ kind }) => kind === 'upsert')) return 6;
-    return api ? 5 : rest?.length ? 3 : 2;
+  versionOf(mutation) {
+    if (isNewer(mutation)) return 6;
+    return mutation.api ? 5 : mutation.rest?.length ? 3 : 2;
   },
   storedForm: (mutation) => (mutation.hasFilter ? undefined : mutation),
 };
+
+export function isNewer({ hasBatch, followsNewer, edits }: PendingMutation): boolean {
+  return hasBatch ?? followsNewer ?? edits.some(({ kind }) => kind === 'upsert');
+}
 
 /** Returns the edits that are still pending. */
 export function editsOf({ edits, rest = [] }: PendingMutation): RecordEdit[] {
