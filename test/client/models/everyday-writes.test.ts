@@ -219,6 +219,29 @@ describe('a batch', () => {
     },
   );
 
+  test.each([
+    ['count', 'OK'],
+    ['results { task { id } }', 'Too large.'],
+  ])('reads a record that the response cannot hold: %s', async (fields, outcome) => {
+    await start();
+    const seen = await watch(tasks, { live: false });
+    const { execute } = world.gateway;
+    world.gateway.execute = async (...args) => {
+      const result = await execute(...args);
+      if (!result.data.updateTasks) return result;
+      result.data.updateTasks.results[0].task = null;
+      return {
+        ...result,
+        errors: [{ message: 'Too large.', path: ['updateTasks', 'results', 0, 'task'] }],
+      };
+    };
+    const sent = send(
+      `mutation { updateTasks(ids: "a", input: { votes: { increment: 1 } }) { ${fields} } }`,
+    );
+    await pass(5_000);
+    expect([await sent, seen.at(-1)]).toEqual([outcome, '6 a1 b0 c0']);
+  });
+
   test('is rolled back entirely in a transaction', async () => {
     await start();
     const seen = await watch(notes.replace('id parentId', ''));

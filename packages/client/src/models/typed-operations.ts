@@ -11,10 +11,16 @@ import { cloneOperation } from '../links/reconnect.ts';
 import type { Watch } from './cache/watches.ts';
 import { live, livenessOf, statusOf } from '../sync/live-status.ts';
 import { applyMore } from '../sync/pages.ts';
-import type { AcceptOptions, Response } from './data/response-reader.ts';
+import { outcomeRowsOf, type AcceptOptions, type Response } from './data/response-reader.ts';
 import { hasSummary, summaryFields } from './data/summary-fields.ts';
 import { findRoundedLiteral } from './documents/rounded-literals.ts';
-import { project, selectedFields, type Request } from './documents/selections.ts';
+import {
+  named,
+  project,
+  selectedFields,
+  type Request,
+  type Selected,
+} from './documents/selections.ts';
 import { concatResults, just, type Step } from './exchange.ts';
 import { isGenericQuery } from './live/recovery.ts';
 import { markStaleLists } from './live/stale-reads.ts';
@@ -60,7 +66,25 @@ export function isTyped({ catalog }: UserModels, operation: Operation): boolean 
 /** Removes the added selections from a response. */
 export function withoutAdditions(response: Response, original: Request): Result {
   if (!response.data) return response as Result;
-  return { ...response, data: project(response.data, selectedFields(original), 'key') } as Result;
+  const fields = selectedFields(original);
+  const { errors: all = [], ...rest } = response;
+  const errors = all.filter(({ path = [] }) => !isInAddedResult(response, fields, path));
+  return {
+    ...rest,
+    ...(errors.length > 0 && { errors }),
+    data: project(response.data, fields, 'key'),
+  } as Result;
+}
+
+/** A batch has succeeded even if it cannot return a record that only the client has asked for. */
+function isInAddedResult(
+  { data }: Response,
+  fields: readonly Selected[],
+  [root = '', list, , member]: readonly (string | number)[],
+): boolean {
+  if (member === undefined || outcomeRowsOf(membersOf(data)[root]).length === 0) return false;
+  const lists = named(fields.find(({ key }) => key === root)?.fields ?? [], 'results');
+  return !lists.some((one) => one.key === list && one.fields.some(({ key }) => key === member));
 }
 
 const notLive = statusOf(

@@ -470,6 +470,7 @@ export class ModelWrites {
         });
         const cause = isUntrusted(response) ? this.#amendedAfter.get(mutation) : undefined;
         if (!response.data) throw cause ?? errorsOf(response);
+        if (mutation.hasBatch && response.errors?.length) lacksResults = true;
         const outcomes = outcomesOf(
           response,
           mutation.edits,
