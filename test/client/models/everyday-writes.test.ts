@@ -287,6 +287,30 @@ describe('a batch', () => {
     expect(seen.at(-1)).toBe('6 a1 b0 c0');
   });
 
+  test('is complete before the next field of its mutation runs', async () => {
+    await start();
+    world.gateway.faults.of = (key) => key === 'a' && 'NONE';
+    const sent = send(
+      'mutation { deleteTasks(ids: ["a", "b"]) { count } upsertTask(id: "a", input: { projectId: "p", due: 1 }) { id } }',
+    );
+    await pass(5_000);
+    world.gateway.faults.of = undefined;
+    expect([await finish(sent), await stored(tasks)]).toEqual(['OK', '5 a0 c0 d0']);
+  });
+
+  test('reports a refusal also if it is sent only once', async () => {
+    await start();
+    await watch(tasks);
+    const field = 'updateTasks(ids: "x", input: { due: 1 }) { count }';
+    expect(await finish(send(`mutation { ${field} }`, {}, { outbox: false }))).toBe('NOT_FOUND');
+    world.network.cut();
+    void send(`mutation { ${field} get(keyspace: "Task", key: "a") { session } }`);
+    await reload();
+    await watch(tasks);
+    await reconnect();
+    expect(outbox().error.errors).toMatchObject([{ extensions: { id: 'x' } }]);
+  });
+
   test('keeps children behind a parent that has to wait', async () => {
     await start();
     await watch(notes);

@@ -33,6 +33,7 @@ import {
   type ModelList,
 } from './schema/list-spec.ts';
 import type { UserModels } from './user-models.ts';
+import { withUnseenRefusals } from './writes/batch-results.ts';
 import { withoutReadOnlyMembers } from './writes/read-only-members.ts';
 
 type Operation = ApolloLink.Operation;
@@ -238,7 +239,9 @@ function takeIn(call: Call, { request, response, startedAt, isFresh }: Exchange)
   if (kind === 'read' && overlaps > 0) return sendOperation({ ...call, recounts: recounts + 1 });
   const finish = (): Observable<Result> => {
     models.publish();
-    return just(withoutAdditions(response, operation));
+    const reported =
+      kind === 'write' ? withUnseenRefusals(models.catalog, request, response) : response;
+    return just(withoutAdditions(reported, operation));
   };
   const doubted = [...records].filter(({ isInDoubt }) => isInDoubt);
   // `denialLink` expects errors to reach Apollo without a delay.

@@ -54,6 +54,12 @@ function rowsOf(key: string, payload: unknown) {
   });
 }
 
+export function refusalsIn({ data }: Response): GraphQLFormattedError[] {
+  return Object.entries(membersOf(data)).flatMap(([key, payload]) =>
+    rowsOf(key, payload).flatMap(({ error }) => error ?? []),
+  );
+}
+
 /** Leaves out the records that an earlier attempt has written, and refused ones that may only lack an open parent. */
 export function outcomesOf(
   { data }: Response,

@@ -20,6 +20,7 @@ import {
   joinResponses,
   openFailure,
   outcomesOf,
+  refusalsIn,
   settle,
   unqueuedError,
   withOutcomes,
@@ -518,11 +519,14 @@ export class ModelWrites {
     const send = async (): Promise<Response> => {
       const call = this.#callers.get(mutation)?.first;
       if (call) return call.sendDirectly();
-      const response = await exchange(this.#models.transport, request, {
+      const sent = mutation.hasBatch ? this.#models.extend(request) : request;
+      const response = await exchange(this.#models.transport, sent, {
         headers,
         quorateApi: api,
       });
       if (!response.data) throw errorsOf(response);
+      const errors = refusalsIn(response);
+      if (errors.length > 0) throw errorsOf({ errors });
       return response;
     };
     const response = await this.queue.transmit(mutation, {

@@ -1,3 +1,4 @@
+import { StoreError } from '../../../../base/errors.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import { rootFields } from '../../../../data/models/names.ts';
 import { startsSession } from '../../consistency-options.ts';
@@ -25,6 +26,9 @@ const actions = {
   deleteMany: 'delete',
 } as const;
 
+/** The queued operations with a batch that their client will repeat. Later fields must not overtake its records. */
+const unfinished = new WeakSet<object>();
+
 /** Returns the mutations of every model. */
 export function mutationResolvers(
   writes: ReadonlyMap<Model, WriteNames>,
@@ -45,12 +49,27 @@ export function mutationResolvers(
       const request = { call, context, info };
       const payload = isTransaction(info) && (await transactionPayload({ ...request, mutations }));
       if (payload) return payload;
-      const args = withAdditions(given, String(info.path.key), context.preferences.quorate?.writes);
-      if (mutation.isBatch) return writeBatch(mutation, args, request, models);
-      return toPayload(mutation.model, await writeRecord(mutation, args, request), call);
+      if (unfinished.has(context))
+        throw new StoreError(
+          'WRITE_UNCERTAIN',
+          'An earlier batch of this mutation is incomplete. Send the same request again.',
+        );
+      const additions = context.preferences.quorate?.writes;
+      const args = withAdditions(given, String(info.path.key), additions);
+      if (!mutation.isBatch)
+        return toPayload(mutation.model, await writeRecord(mutation, args, request), call);
+      const batch = await writeBatch(mutation, args, request, models);
+      if (
+        additions &&
+        batch.records.some(({ outcome }) => 'cause' in outcome && isTemporary(outcome.cause))
+      )
+        unfinished.add(context);
+      return batch;
     },
   }));
 }
+
+const isTemporary = ({ retryable, code }: StoreError) => retryable || code === 'WRITE_UNCERTAIN';
 
 function writeRecord(
   mutation: TypedMutation,
