@@ -390,6 +390,16 @@ const definitions: readonly Omit<Feature, 'tenant'>[] = [
     isInBackup: true,
   },
   {
+    name: '@renamed on an enum value',
+    level: 12,
+    enable: `pushSchema(sdl: ${JSON.stringify('type Note @model { id: ID! state: State } enum State { OPEN @renamed(from: "TODO") }')}) { applied }`,
+    proof: [
+      [put('key: "a", value: { state: "TODO" }', 'Note'), stored],
+      ['{ note(id: "a") { state } }', { state: 'OPEN' }],
+    ],
+    isInBackup: true,
+  },
+  {
     name: '@searchable',
     level: 12,
     enable: 'pushSchema(sdl: "type Note @model { id: ID! text: String @searchable }") { applied }',

@@ -57,32 +57,35 @@ export function findRenameChanges(
       typeNameOf(model),
     )) {
       compare(from.map(namedField), to.map(namedField), { type, keyspace: model.name });
-      for (const description of new Set(to.flatMap((field) => describeValues(type, field, from))))
-        steps.push({ model: model.name, description });
+      for (const field of to.filter(({ aliasOf }) => !aliasOf)) {
+        const earlier = from.find((one) => memberName(one) === memberName(field)) ?? field;
+        for (const text of describeValues(earlier, field)) breaks.add(text);
+        if (field.newDefault !== undefined && field.newDefault !== earlier.newDefault)
+          steps.push({ model: model.name, description: describeDefault(type, field) });
+      }
     }
   }
   return { steps, breaks: [...breaks] };
 }
 
-/** Describes the changes of a field's default and of the names of its enum's values. */
-function describeValues(owner: string, field: Field, before: readonly Field[]): readonly string[] {
-  const old = before.find((one) => memberName(one) === memberName(field));
-  if (!old || field.aliasOf) return [];
-  const { name, type, newDefault, defaultValue = 'null' } = field;
-  const steps = Object.values(storedValuesOf(type) ?? {}).flatMap((stored) => {
+/** Unlike a field's alias, that of an enum value works only in inputs. */
+function describeValues(old: Field, { type }: Field): readonly string[] {
+  return Object.values(storedValuesOf(type) ?? {}).flatMap((stored) => {
     const [from, to] = [old.type, type].map((one) => toCurrentLeaf(one, stored)) as [
       string,
       string,
     ];
     return from === to
       ? []
-      : `Rename ${namedTypeOf(type).name}.${from} to ${to}. It stays stored as "${stored}", and every client now receives ${to}.`;
+      : `Responses have ${to} instead of ${namedTypeOf(type).name}.${from}. It stays stored as "${stored}".`;
   });
-  if (newDefault === undefined || newDefault === old.newDefault) return steps;
-  return [
-    ...steps,
-    `Change the default of ${owner}.${name} to ${newDefault}. A record that does not store the field still reads as ${defaultValue}, also if the generic API writes it later.`,
-  ];
+}
+
+function describeDefault(
+  owner: string,
+  { name, newDefault = '', defaultValue = 'null' }: Field,
+): string {
+  return `Change the default of ${owner}.${name} to ${newDefault}. A record that does not store the field still reads as ${defaultValue}, also if the generic API writes it later.`;
 }
 
 interface Owner {

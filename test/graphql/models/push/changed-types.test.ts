@@ -345,6 +345,14 @@ test('records keep the default that they read as, in queries, indexes and rules'
     });
   }));
 
+test('renaming an enum value needs force, because responses change', () =>
+  withTenants(async ({ push, tryPush }) => {
+    await push(item('a: State') + states('TODO'));
+    expect(await tryPush(item('a: State') + renamed, false)).toContain(
+      'TO_DO instead of State.TODO',
+    );
+  }));
+
 test('a default can name a renamed field and a renamed value', () =>
   withTenants(async ({ push, ask }) => {
     await push(
@@ -352,7 +360,6 @@ test('a default can name a renamed field and a renamed value', () =>
     );
     await push(
       `${item('box: Box @default(value: { b: "TO_DO" })')} type Box { b: State @renamed(from: "a") } ${renamed}`,
-      false,
     );
     await ask(create, { input: { id: 'x' } });
     expect(await ask('{ item(id: "x") { box { b } } }')).toEqual({ box: { b: 'TO_DO' } });
