@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { admin, withModels } from '../graphql/models/support.ts';
+import { withVisibleMembers } from '../../src/security/access/visible-members.ts';
+import { admin, compile, withModels } from '../graphql/models/support.ts';
 import { ada, bob, codeOf, follow, user, valuesOf } from './support.ts';
 
 const keyspace = 'Profile';
@@ -153,6 +154,38 @@ test("the model's rules can use a private field, and a list then avoids its inde
       expect(data.notes).toEqual({ totalCount: 1, nodes: [{ id: 'ada', owner: null }] });
     },
   ));
+
+test.each([
+  ['id == auth.sub || auth.isAdmin', ['ada']],
+  ['value.owner == auth.sub', ['ada', 'n1']],
+  ["value.owner == auth.sub || id == 'n2'", ['ada', 'n1', 'n2']],
+  ["value.owner != 'bob'", ['ada', 'n1']],
+])('a list shows a field where %s', (when, ids) =>
+  withModels(
+    sdlOf(`owner: ID email: ID @allow(to: [READ], when: "${when}")`),
+    async ({ run, put }) => {
+      await put(keyspace, 'ada', { owner: 'ada', email: 'ada' });
+      for (let n = 1; n < 10; n++)
+        await put(keyspace, `n${n}`, { owner: n === 1 ? 'ada' : 'bob', email: `n${n}` });
+      const { data } = await run('{ profiles { nodes { email } } }', { as: ada });
+      expect(data.profiles.nodes.flatMap(({ email }) => email ?? [])).toEqual(ids);
+    },
+  ),
+);
+
+test('the masked text does not depend on the position, form or presence of a hidden member', () => {
+  const model = compile(sdlOf(`email: JSON ${own} emails: JSON`)).models[1].shape;
+  const masked = (value) =>
+    withVisibleMembers({ keyspace: {}, live: [{ value }] }, model).live[0].value;
+  const texts = ['"email"', '",}"', '":1,"', '-1.5e+3', '{"email":1}', '"\\"email\\":1,"'];
+  for (const shown of [[], ...texts.map((text) => [`"emails":${text}`, `"name":${text}`])])
+    for (const hidden of [[], ...texts.map((text) => [`"email":${text}`])])
+      for (const at of [0, 1, 2])
+        for (const comma of [',', ', '])
+          expect(masked(`{${shown.toSpliced(at, 0, ...hidden).join(comma)}}`)).toBe(
+            `{${[...shown, '"email":null']}}`,
+          );
+});
 
 test('in a conflict, a field is hidden unless every version shows it', () =>
   withModels(

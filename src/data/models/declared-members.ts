@@ -7,17 +7,31 @@ import type { Field, FieldType, RecordShape } from './model.ts';
 
 /** Returns a record without its undeclared members, at any depth. One that has none is returned as it is. */
 export function declaredRecord(shape: RecordShape, json: string): string {
-  if (json.length <= maxFlatChars && flatRecordOf(shape).test(json)) return json;
-  return declaredObject(shape, shape.fields, json);
+  const { declared, undeclaredMember } = flatPatternsOf(shape);
+  if (json.length <= maxFlatChars && declared.test(json)) return json;
+  if (!isFlat(json)) return declaredObject(shape, shape.fields, json);
+  const rest = json.replace(undeclaredMember, '');
+  return rest.endsWith(',}') ? `${rest.slice(0, -2)}}` : rest;
 }
 
-/** Bounds the stack of the regular expression. */
+/** Bounds the stack of the regular expressions. */
 const maxFlatChars = 4_096;
 
-/** Matches a record of declared scalars, without allocating. GraphQL names need no escaping. */
-const flatRecordOf = memoize(({ fields }: RecordShape) => {
+const flatMember = (names: string): string => String.raw`"(?:${names})":(?:"[^"\\]*"|[\w.+-]+)`;
+const flatRecord = (names: string): RegExp =>
+  new RegExp(String.raw`^\{(?:${flatMember(names)}[,}])*$`);
+const anyFlatRecord = flatRecord(String.raw`\w+`);
+
+/** Returns true for a short record of one or more scalars, without whitespace or escapes. It allocates nothing. */
+export function isFlat(json: string): boolean {
+  return json.length <= maxFlatChars && anyFlatRecord.test(json);
+}
+
+/** GraphQL names need no escaping. */
+const flatPatternsOf = memoize(({ fields }: RecordShape) => {
   const names = fields.map(({ name }) => name).join('|') || '(?!)';
-  return new RegExp(String.raw`^\{(?:"(?:${names})":(?:"[^"\\]*"|[\w.+-]+)[,}])*$`);
+  const undeclared = flatMember(String.raw`(?!(?:${names})")\w+`);
+  return { declared: flatRecord(names), undeclaredMember: new RegExp(`${undeclared},?`, 'g') };
 });
 
 /** Like `declaredRecord`, for a value inside a record. */

@@ -2,13 +2,17 @@
 import { memoize } from '../../base/runtime/memoize.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { privateFieldsOf } from '../../data/models/field-rules.ts';
+import { impliedFilters } from '../../data/queries/implied-filter.ts';
+import type { Filter } from '../../data/queries/query.ts';
+import type { Claims } from '../../data/rules/rule.ts';
+import { isMap } from '../../data/rules/cel/values.ts';
 import type { RuleSet } from '../../data/rules/compile.ts';
 import { decide } from '../../data/rules/decide.ts';
 import type { JsonInput } from '../../data/rules/json-input.ts';
 import { omittedValue } from '../../data/service/entry.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { fieldRuleSetOf, ruleSetOf } from './rule-sets.ts';
-import { allowsEveryKey, claimAt, planScan } from './scan-plan.ts';
+import { allowsEveryKey, planScan } from './scan-plan.ts';
 import type { UserRequest } from './user-request.ts';
 
 /** Has one bit for each of `privateFieldsOf`. */
@@ -54,21 +58,49 @@ export function readableFieldsOfEach(
   entries: readonly Entry[],
 ): readonly FieldMask[] {
   const readable = entries.map(() => 0);
-  for (const { rules, mask } of fieldGroupsOf(request.keyspace)) {
+  for (const group of fieldGroupsOf(request.keyspace)) {
+    const { rules, mask } = group;
     const candidates = planScan(rules, request, { operation: 'READ', bounds: {} });
     const isOpen = allowsEveryKey(candidates);
-    // A rule such as `id == auth.sub` can hold for only one key.
-    const paths = candidates.map(({ rule }) => rule.condition?.pinnedCaptures.get('key'));
-    const keys = paths.every((path) => path !== undefined)
-      ? paths.map((path) => claimAt(request.claims, path))
-      : undefined;
+    if (candidates.length === 0) continue;
+    const isExcluded =
+      isOpen || entries.length < minFilteredEntries ? undefined : exclusionOf(request, group);
     entries.forEach((entry, at) => {
-      if (keys?.includes(entry.key) === false || !hasValues(entry)) return;
+      if (!hasValues(entry) || isExcluded?.(entry)) return;
       if (isOpen || allows(request, rules, entry, request.storedValuesOf(entry)))
         readable[at] = (readable[at] ?? 0) | mask;
     });
   }
   return readable;
+}
+
+/** Fewer entries are evaluated sooner than a filter is derived. */
+const minFilteredEntries = 8;
+
+const lastImplied = memoize<FieldGroup, { claims?: Claims; filter?: Filter }>(() => ({}));
+
+/** Returns a quick test for the entries that a rule such as `id == auth.sub` denies. It never grants access. */
+function exclusionOf(
+  request: UserRequest,
+  group: FieldGroup,
+): ((entry: Entry) => boolean) | undefined {
+  const { keyspace, claims, recordType } = request;
+  const { model } = keyspace;
+  const last = lastImplied(group);
+  if (last.claims !== claims)
+    Object.assign(last, {
+      claims,
+      filter: model && impliedFilters(group.rules, model, claims)?.filter,
+    });
+  const { filter } = last;
+  if (filter?.kind !== 'in' || !recordType) return undefined;
+  const [[name = ''], values] = [filter.path, new Set(filter.values)];
+  if (name === 'id') return ({ key }) => !values.has(key);
+  return (entry) => {
+    const record = request.storedValuesOf(entry)[0]?.asRecord(recordType) ?? null;
+    const member = isMap(record) ? record.get(name) : undefined;
+    return typeof member === 'string' && !values.has(member);
+  };
 }
 
 function allows(

@@ -110,7 +110,7 @@ function isSegment(text: string): boolean {
   return text !== '' && text.isWellFormed() && !text.includes('/') && !text.includes('\0');
 }
 
-export function claimAt(claims: Claims, path: readonly string[]): unknown {
+function claimAt(claims: Claims, path: readonly string[]): unknown {
   return path.reduce<unknown>(
     (parent, name) =>
       typeof parent === 'object' && parent !== null && Object.hasOwn(parent, name)

@@ -11,6 +11,7 @@ import {
   declaredRecord,
   declaredTypeAt,
   declaredValue,
+  isFlat,
 } from '../../data/models/declared-members.ts';
 import type { RecordShape } from '../../data/models/model.ts';
 import { currentVersion, isInConflict } from '../../data/service/entry.ts';
@@ -19,7 +20,7 @@ import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import { policies } from '../../data/metadata/policies.ts';
 import type { Entry } from '../../data/service/store.ts';
 import { undeclaredBytes } from '../../data/service/records/shown-size.ts';
-import { memberTexts } from '../../base/json/source.ts';
+import { membersOf } from '../../base/json/equal.ts';
 import { objectText } from '../../base/json/tree.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import { privateFieldsOf, publicShapeOf } from '../../data/models/field-rules.ts';
@@ -83,19 +84,31 @@ function maskedVersion(model: RecordShape, version: Sibling, readable: FieldMask
   const slot = readable === 0 ? 0 : 1;
   const known = forms[slot];
   if (known?.model === model && known.readable === readable) return known;
-  const text = version.value ?? 'null';
-  const stored = readable === 0 ? undefined : memberTexts(declaredRecord(model, text));
-  const members = new Map(memberTexts(declaredRecord(publicShapeOf(model), text)));
+  const { value, privateBytes } = maskedText(model, version.value ?? 'null', readable);
+  return (forms[slot] = { model, readable, live: [{ ...version, value }], privateBytes });
+}
+
+const nullsOf = memoize((model: RecordShape) =>
+  privateFieldsOf(model)
+    .map((name) => `,"${name}":null`)
+    .join(''),
+);
+
+function maskedText(model: RecordShape, json: string, readable: FieldMask) {
+  const declared = declaredRecord(readable === 0 ? publicShapeOf(model) : model, json);
+  if (readable === 0 && isFlat(declared))
+    return { value: `${declared.slice(0, -1)}${nullsOf(model)}}`, privateBytes: 0 };
+  const members = membersOf(declared);
   let privateBytes = 0;
   // They come last, so that their position does not show whether they are stored.
   for (const [at, name] of privateFieldsOf(model).entries()) {
     const isReadable = (readable & (1 << at)) !== 0;
-    const member = isReadable ? stored?.get(name) : 'null';
+    const member = isReadable ? members.get(name) : 'null';
+    members.delete(name);
     if (member !== undefined) members.set(name, member);
     if (isReadable) privateBytes += Buffer.byteLength(member ?? '');
   }
-  const live = [{ ...version, value: objectText(members) }] as const;
-  return (forms[slot] = { model, readable, live, privateBytes });
+  return { value: objectText(members), privateBytes };
 }
 
 function visibleVersion(model: RecordShape, version: Sibling): Sibling {

@@ -66,3 +66,14 @@ test('a restore of one model does not publish an API that lacks keyspaces', asyn
   expect(await target.schemas.reload('shop')).toBeNull();
   expect((await target.push(sdl())).version).toBe(1);
 });
+
+test('a model keeps the rules of its fields, even if it is restored without its schema', async () => {
+  const [origin, target, saved] = [newSite(), newSite(), join(directory, 'fields')];
+  await origin.push(sdl('note: String @allow(to: [READ], when: "id == auth.sub")'));
+  await writeBackup(saved, { deployment: origin.site, selection: {} }, recorder().ctx);
+  expect(gunzipSync(readFileSync(saved)).toString()).toContain('"format":12');
+  await restore(saved, target.site, { keyspace: 'Task' });
+  expect((await target.keyspace('Task')).model.fieldRules).toEqual([
+    { field: 'note', keys: '**', allow: ['READ'], when: 'key == auth.sub' },
+  ]);
+});

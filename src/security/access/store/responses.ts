@@ -90,7 +90,10 @@ export class Responses {
     // A typed query cuts its own pages from these.
     if (added === 0 || !meter?.isForUser) return pages;
     const { pageBytes } = request.deps.coordinator;
+    // Measuring every row again would cost more than a slightly longer page.
+    const isSmall = added < pageBytes / 16;
     const cut = pages.map((page, at): Page => {
+      if (isSmall) return page;
       const { edges, receipt, hasNextPage, hasPreviousPage } = page;
       const reverse = queries[at]?.last !== undefined;
       let [bytes, kept] = [0, 0];
