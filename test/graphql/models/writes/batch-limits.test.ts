@@ -3,6 +3,10 @@ import { createEngine } from '../../../../src/api/graphql/engine.ts';
 import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { stringifyResult } from '../../../../src/base/json/raw.ts';
 import { Admission } from '../../../../src/security/quotas/admission.ts';
+import {
+  defaultBudgetLimits,
+  GatewayBudget,
+} from '../../../../src/security/quotas/gateway-budget.ts';
 import { limitStore } from '../../../../src/security/quotas/limited-store.ts';
 import { admin, withModels } from '../support.ts';
 
@@ -11,9 +15,10 @@ const limits = { documentBytes: 100_000, tokens: 10_000, depth: 15, cost: 5_000 
 const times = (length, make) => Array.from({ length }, (_, at) => make(at));
 
 /** The tenant counts as having 30 keys. `ask` adds the cost that it was charged to the reply. */
-function withEngine({ compiled = true, quota = {}, pageBytes = undefined }, body) {
+function withEngine({ compiled = true, quota = {}, pageBytes = undefined, ...budgetLimits }, body) {
   return withModels(tasks, (app) => {
-    const admission = new Admission({ clock: app.services.clock, quotaOf: () => quota });
+    const budget = new GatewayBudget({ ...defaultBudgetLimits, ...budgetLimits });
+    const admission = new Admission({ budget, clock: app.services.clock, quotaOf: () => quota });
     if (pageBytes) admission.queryLimits = { ...admission.queryLimits, pageBytes };
     const sizes = {
       upperBound: () => ({ keys: 30, bytes: 0 }),
@@ -112,3 +117,20 @@ test('the matches of a filter can span short pages', () =>
     expect((await write('deleteTasks(where: {}, atMost: 29)')).error.field).toBe('atMost');
     expect((await write('deleteTasks(where: {}, atMost: 30)')).it.count).toBe(30);
   }));
+
+test.each([true, false])(
+  'a record beyond the response limit is an error, but counts as written (compiled: %s)',
+  (compiled) =>
+    withEngine({ compiled, answerBytes: 100 }, async ({ ask }) => {
+      const create = (fields) =>
+        ask(`mutation { it: ${creation(30)} { count results { error { code } ${fields} } } }`);
+      const { it, error } = await create('task { title }');
+      expect(error).toMatchObject({ code: 'LIMIT_EXCEEDED', retryable: false });
+      expect([it.count, it.results[0].task, it.results[29]]).toEqual([
+        30,
+        { title: 'a' },
+        { error: null, task: null },
+      ]);
+      expect((await create('id')).error).toBeUndefined();
+    }),
+);

@@ -1,8 +1,9 @@
-import type { StoreError } from '../../../../base/errors.ts';
+import { StoreError } from '../../../../base/errors.ts';
 import { mapInSlices } from '../../../../base/runtime/time-slices.ts';
 import type { Model } from '../../../../data/models/model.ts';
 import { besideRecord, payloadFields } from '../../../../data/models/names.ts';
 import { revisionOf } from '../../../../data/service/entry.ts';
+import { countEntries } from '../../../../data/service/records/shown-size.ts';
 import type { Call, EntryResult } from '../../../../data/service/store.ts';
 import { sourceOnly } from '../../execution/resolver-inputs.ts';
 import type { FieldResolvers } from '../reads/record-fields.ts';
@@ -107,6 +108,17 @@ function toResult(
     get writeId() {
       return result.writeId;
     },
-    record: toRecord(model.shape, result.entry, { call, session: call.options.session }),
+    record: toCountedRecord(model, result, call),
   };
+}
+
+/** The write has been applied, so a record that does not fit the response is an error of its own field only. */
+function toCountedRecord({ shape }: Model, { entry }: RecordResult, call: Call) {
+  try {
+    if (entry.live.length > 0) countEntries(call.responseSize, entry);
+  } catch (error) {
+    if (error instanceof StoreError) return error;
+    throw error;
+  }
+  return toRecord(shape, entry, { call, session: call.options.session });
 }
