@@ -19,6 +19,8 @@ import type { Defects } from './defects.ts';
 import { onOldReplicas } from './feeds.ts';
 import { withOverrides } from './stores.ts';
 import { finish } from '../../../src/base/runtime/time-slices.ts';
+import { memoize } from '../../../src/base/runtime/memoize.ts';
+import type { Keyspace } from '../../../src/data/metadata/keyspaces/keyspace.ts';
 import { defaultColor } from '../checkers/application/marks.ts';
 
 /** Replaces methods of the store below the access rules, which lookups and cascades use too. */
@@ -119,6 +121,28 @@ const repeatingBatches = overriding((store) => ({
     return store.putMany(caller, { ...args, items }, options, scope);
   },
 }));
+
+const skippingReferences = overriding((store) => ({
+  update: (caller, args, options, scope) => store.update(caller, args, options, { ...scope, checkReferences: undefined }),
+}));
+
+/** Gives every private field another condition. */
+function readingFieldsWhen(when: string): () => Defects {
+  const rewrite = memoize((keyspace: Keyspace) => {
+    const fieldRules = keyspace.model!.fieldRules!.map((rule) => ({ ...rule, when }));
+    return { ...keyspace, model: { ...keyspace.model!, fieldRules } };
+  });
+  return () => ({
+    store({ store, directory }) {
+      const findRecent = directory.findRecent.bind(directory);
+      directory.findRecent = async (tenant, name) => {
+        const keyspace = await findRecent(tenant, name);
+        return keyspace?.model?.fieldRules ? rewrite(keyspace) : keyspace;
+      };
+      return store;
+    },
+  });
+}
 
 const waitingForAll = overriding((store) => ({
   findEach: (caller, args, options, scope) =>
@@ -288,6 +312,12 @@ export const applicationControls: readonly Control[] = [
     defects: repeatingBatches,
   },
   {
+name: 'every user sees a private field', ...{ scenario, violation: /sees its secret/ }, defects: readingFieldsWhen('true') },
+{
+name: 'no user sees a private field', ...{ scenario, violation: /its owner misses its secret/ }, defects: readingFieldsWhen('false') },
+{
+name: 'an upsert skips its references', ...{ scenario, violation: /refers to a missing card/ }, defects: skippingReferences },
+{
     name: 'a scan ignores the change log',
     ...{ scenario, violation: /omits the card/ },
     defects: ignoringChangeLogs,

@@ -3,6 +3,7 @@ import type { Model } from './model.ts';
 import { incrementBase } from './slots.ts';
 
 export const defaultColor = 'none';
+export const missingCard = 'never-created';
 
 /** Checks the records with derived IDs, which upserts and batches create, change and delete again and again. */
 export function checkMarks(model: Model): readonly string[] {
@@ -10,6 +11,7 @@ export function checkMarks(model: Model): readonly string[] {
     const name = `the mark ${mark.topic} of ${mark.owner}`;
     return [
       ...(mark.ids.size > 1 ? [`${name} has several IDs: ${[...mark.ids].join()}`] : []),
+...mark.writes.filter(({ input, acknowledged }) => acknowledged && input['cardId'] === missingCard).map((write) => `${name} refers to a missing card after ${describeWrite(write)}`),
       ...mark.views.flatMap((view) =>
         problemsOf(model, mark, view).map(
           (problem) =>
@@ -20,7 +22,7 @@ export function checkMarks(model: Model): readonly string[] {
   });
 }
 
-function problemsOf(model: Model, { writes }: Mark, view: View): readonly string[] {
+function problemsOf(model: Model, { owner, writes }: Mark, view: View): readonly string[] {
   const { record } = view;
   const possible = writes.filter((write) => write.possibleAttempts > 0 && write.start < view.end);
   const visible = possible.filter((write) => model.mustSee(view, write));
@@ -53,6 +55,8 @@ function problemsOf(model: Model, { writes }: Mark, view: View): readonly string
   return [
     !remaining.some(({ action }) => action === 'upsert' || action === 'create') && 'was deleted',
     !isCurrent('title') && 'its title was replaced',
+view.user === owner ? !isCurrent('secret') && 'its owner misses its secret' : record['secret'] !== null && `${view.user} sees its secret`,
+record['cardId'] === missingCard && 'refers to a missing card',
     !hasDefault && !isCurrent('color') && 'its color was replaced',
     hasDefault && colored && `a default has replaced ${describeWrite(colored)}`,
     ...miscounted.map((write) => `miscounts ${describeWrite(write)}`),

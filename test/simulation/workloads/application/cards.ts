@@ -65,6 +65,11 @@ export class Cards {
     await Promise.all(Array.from({ length: movingCount }, () => this.#create('ALL')));
   }
 
+  /** The ID of a card that is never deleted. */
+  get lastingId(): string {
+    return this.#cards[0]!.id!;
+  }
+
   /** Each round sends queries and writes at about the same time. */
   async work(rounds: number): Promise<void> {
     const app = this.#app;

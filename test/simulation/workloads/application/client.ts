@@ -10,6 +10,7 @@ import {
   type View,
   type Write,
 } from '../../checkers/application/history.ts';
+import { missingCard } from '../../checkers/application/marks.ts';
 import { faultCodes } from '../indexes/driver.ts';
 import {
   mutation,
@@ -191,6 +192,7 @@ export class Client {
   classify({ user, document, variables }: Request, { message, extensions }: ResponseError): void {
     const { code } = extensions;
     if (faultCodes.includes(code) || refusals.includes(code)) return;
+    if (message.includes(`"${missingCard}" does not exist`)) return;
     const request = `${rootFieldOf(document)} by ${user} with ${JSON.stringify(variables)}`;
     if (code === 'INVALID_RECORD') this.history.misfits.push(`${request}: ${message}`);
     else this.driver.report(`no fault explains ${code} for ${request}: ${message}`);

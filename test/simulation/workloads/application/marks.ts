@@ -1,11 +1,13 @@
 /** Several devices of one user race upserts, deletions and batches of records with derived IDs. */
 import type { LevelName } from '../../../../src/data/metadata/levels.ts';
 import type { Fields, Mark, Write } from '../../checkers/application/history.ts';
+import { missingCard } from '../../checkers/application/marks.ts';
 import { incrementBase, maxIncrements } from '../../checkers/application/slots.ts';
 import type { Application } from './application.ts';
 import type { Submission } from './client.ts';
+import { guest } from './team.ts';
 
-const fields = 'id topic title color labels votes';
+const fields = 'id topic title secret cardId color labels votes';
 const one = 'id receipt { level }';
 const many = 'receipt { level } results { index id error { code message outcome } }';
 
@@ -37,9 +39,11 @@ const idOf = ({ ids }: Mark): string | undefined => [...ids][0];
 export class Marks {
   readonly #app: Application;
   readonly #marks: readonly Mark[];
+  readonly #cardId: string;
   #increments = 0;
 
-  constructor(app: Application) {
+  constructor(app: Application, cardId: string) {
+this.#cardId = cardId;
     this.#app = app;
     this.#marks = [0, 1, 2].map(() => ({
       owner,
@@ -60,8 +64,9 @@ export class Marks {
       for (let done = 0; done < stepsPerDevice && app.driver.admit(); done += 1) {
         await app.think(200);
         await app.submit(this.#anyWrite());
-        if (app.chance(0.5)) await readMarks(app, this.#marks, app.reader(owner).level);
+        if (app.chance(0.5)) await readMarks(app, this.#marks, app.reader(app.pick([owner, guest])));
       }
+if (device === 0) await app.submit(this.#orphan(app.pick(this.#marks)));
     };
     await Promise.all(Array.from({ length: devices }, (_, device) => act(device)));
     await app.retryAll();
@@ -90,12 +95,12 @@ export class Marks {
       return this.#write(kind, deletable.slice(0, 1), {}, { id: idOf(deletable[0]) });
     const input = this.#edit(false);
     if (kind === 'updateMany') return this.#write(kind, known, input, { ...select(known), input });
-    const { title } = input;
+    const { title, secret } = input;
     return this.#write(
       kind,
       this.#marks,
-      { title },
-      { inputs: this.#marks.map(({ topic }) => ({ topic, title })) },
+      { title, secret },
+      { inputs: this.#marks.map(({ topic }) => ({ topic, title, secret })) },
     );
   }
 
@@ -104,11 +109,18 @@ export class Marks {
     return this.#write('upsert', [mark], input, { input: { ...input, topic: mark.topic } });
   }
 
+  #orphan(mark: Mark) {
+    const input = { topic: mark.topic, title: 'orphan', cardId: missingCard };
+    return this.#app.chance(0.5) ? this.#write('upsert', [mark], input, { input }) : this.#write('createMany', [mark], input, { inputs: [input] });
+  }
+
   #edit(hasColor: boolean): Fields {
     const number = this.#app.driver.newId();
     const isRelative = this.#increments < maxIncrements && this.#app.chance(0.7);
     return {
       title: `title ${number}`,
+secret: `secret ${number}`,
+...(number % 4 === 0 && { cardId: this.#cardId }),
       ...(hasColor && { color: `color ${number}` }),
       ...(isRelative && {
         labels: { add: [`label ${number}`] },
@@ -167,17 +179,16 @@ function whereOf(app: Application, marks: readonly Mark[]): Fields {
 export async function readMarks(
   app: Application,
   marks: readonly Mark[],
-  level: LevelName,
+{ user = owner, level }: { user?: string; level: LevelName },
 ): Promise<boolean> {
   const start = app.driver.tick();
   const variables = { where: whereOf(app, marks), level };
   const { data, errors } = await app.client.send({
-    user: owner,
-    document: documents.list,
+user, document: documents.list,
     variables,
   });
   if (!data || errors) return false;
-  const view = { user: owner, via: 'list', level, start, end: app.driver.tick() };
+  const view = { user, via: 'list', level, start, end: app.driver.tick() };
   for (const mark of marks) {
     const records = data.result.nodes.filter(({ topic }) => topic === mark.topic);
     for (const { id } of records) mark.ids.add(id);

@@ -149,7 +149,7 @@ export async function secondPhase(
   // About one seed in 500 draws no retry.
   if (activityOf(app.history).get('repeated writes') === 0) await repeatWrite(next);
   await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
-  while (!(await readMarks(app, app.history.marks, 'ALL'))) await world.sleep(700);
+  while (!(await readMarks(app, app.history.marks, { level: 'ALL' }))) await world.sleep(700);
   world.problems.push(...(await closePage()));
 }
 
@@ -169,7 +169,7 @@ async function withFaults(world: World, activities: readonly Promise<unknown>[])
   await Promise.all([
     ...activities,
     runs.get(world)!.cards.work(cardRounds),
-    new Marks(applicationOf(world)).work(),
+    new Marks(applicationOf(world), runs.get(world)!.cards.lastingId).work(),
   ]);
   nemesis.stop();
   world.stopFaults();

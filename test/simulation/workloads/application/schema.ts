@@ -48,7 +48,7 @@ function memberRules(boardOf: (record: string) => string): string {
 /**
  * A board has tasks, which have comments, and pins, which outlive it. A record's owner can always use it, at any level.
  * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
- * Cards and marks stand alone; see `cards.ts` and `marks.ts`.
+ * Cards and marks belong to no board; see `cards.ts` and `marks.ts`.
  */
 export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const { minimumWriteLevel, regions, draftField, isScaled } = options;
@@ -97,12 +97,15 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
       column: Int!
       rank: Int!
     }
-    type Mark ${model(partitioner(stage !== 'withRank'))} @allow(to: [CREATE], when: "has(auth.sub)") {
+    type Mark ${model(partitioner(stage !== 'withRank'))} @allow(to: [CREATE, READ], when: "has(auth.sub)") {
       id: ID! @generated(from: ["ownerId", "topic"])
       ownerId: ID! @createdBy
       topic: Int! @immutable
       createdAt: DateTime! @createdAt
       title: String!
+      secret: String @allow(to: [READ], when: "value.ownerId == auth.sub")
+      cardId: ID
+      card: Card @belongsTo(field: "cardId", mustExist: true)
       color: String! @default(value: "${defaultColor}")
       labels: [String!]! @set
       votes: Int! @counter
