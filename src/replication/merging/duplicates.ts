@@ -157,7 +157,11 @@ function* joinSides(
  * Joins the versions of a record that can outlive a deletion. An upsert replaces its root and keeps its members, so the
  * root is decided alone. A required value stays even if it is undone, because the value that it replaced is gone.
  */
-function* joinRecords(sides: readonly Side[], contested: ReadonlySet<string>, history: History): Steps<MergingDocument> {
+function* joinRecords(
+  sides: readonly Side[],
+  contested: ReadonlySet<string>,
+  history: History,
+): Steps<MergingDocument> {
   const members = yield* setInSteps(yield* filterInSteps(contested, (at) => at !== ''));
   const joined = yield* joinSides(sides, members, history);
   const parts = [...joined.parts];
@@ -176,7 +180,9 @@ function* joinRecords(sides: readonly Side[], contested: ReadonlySet<string>, hi
 }
 
 function latestNode(sides: readonly Side[], at: string): Node | undefined {
-  return sides.flatMap(({ nodes }) => nodes.get(at) ?? []).sort((a, b) => compareDots(b.latest, a.latest))[0];
+  return sides
+    .flatMap(({ nodes }) => nodes.get(at) ?? [])
+    .sort((a, b) => compareDots(b.latest, a.latest))[0];
 }
 
 /** Picks one of the leaves that were only replaced and never unset, and returns the sides that have not replaced it. */

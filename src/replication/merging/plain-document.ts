@@ -69,7 +69,8 @@ export function pathsIn({ value }: PlainDocument): readonly string[] {
   const paths: string[] = [];
   const visit = (at: string, node: unknown): void => {
     paths.push(at);
-    if (isObject(node)) for (const name of Object.keys(node)) visit(childPath(at, name), node[name]);
+    if (isObject(node))
+      for (const name of Object.keys(node)) visit(childPath(at, name), node[name]);
   };
   visit('', JSON.parse(value));
   return paths;

@@ -79,7 +79,9 @@ test('the plans for a removal and a return recommend only what a push allows', (
   withGateways(async ({ here }) => {
     const planOf = async (sdl) => JSON.stringify((await here.push(sdl, { force: true })).changes);
     await here.push(byA);
-    expect(await planOf(other)).toContain('cannot make it a model with partitionBy or derived IDs again');
+    expect(await planOf(other)).toContain(
+      'cannot make it a model with partitionBy or derived IDs again',
+    );
     const plan = await planOf(byA);
     expect(plan).toMatch(/Post starts empty.*quorate export Post/);
     expect(plan).not.toMatch(/@renamed|--version/);
