@@ -123,7 +123,8 @@ const repeatingBatches = overriding((store) => ({
 }));
 
 const skippingReferences = overriding((store) => ({
-  update: (caller, args, options, scope) => store.update(caller, args, options, { ...scope, checkReferences: undefined }),
+  update: (caller, args, options, scope) =>
+    store.update(caller, args, options, { ...scope, checkReferences: undefined }),
 }));
 
 /** Gives every private field another condition. */
@@ -312,12 +313,21 @@ export const applicationControls: readonly Control[] = [
     defects: repeatingBatches,
   },
   {
-name: 'every user sees a private field', ...{ scenario, violation: /sees its secret/ }, defects: readingFieldsWhen('true') },
-{
-name: 'no user sees a private field', ...{ scenario, violation: /its owner misses its secret/ }, defects: readingFieldsWhen('false') },
-{
-name: 'an upsert skips its references', ...{ scenario, violation: /refers to a missing card/ }, defects: skippingReferences },
-{
+    name: 'every user sees a private field',
+    ...{ scenario, violation: /sees its secret/ },
+    defects: readingFieldsWhen('true'),
+  },
+  {
+    name: 'no user sees a private field',
+    ...{ scenario, violation: /its owner misses its secret/ },
+    defects: readingFieldsWhen('false'),
+  },
+  {
+    name: 'an upsert skips its references',
+    ...{ scenario, violation: /refers to a missing card/ },
+    defects: skippingReferences,
+  },
+  {
     name: 'a scan ignores the change log',
     ...{ scenario, violation: /omits the card/ },
     defects: ignoringChangeLogs,

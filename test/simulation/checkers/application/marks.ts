@@ -11,7 +11,9 @@ export function checkMarks(model: Model): readonly string[] {
     const name = `the mark ${mark.topic} of ${mark.owner}`;
     return [
       ...(mark.ids.size > 1 ? [`${name} has several IDs: ${[...mark.ids].join()}`] : []),
-...mark.writes.filter(({ input, acknowledged }) => acknowledged && input['cardId'] === missingCard).map((write) => `${name} refers to a missing card after ${describeWrite(write)}`),
+      ...mark.writes
+        .filter(({ input, acknowledged }) => acknowledged && input['cardId'] === missingCard)
+        .map((write) => `${name} refers to a missing card after ${describeWrite(write)}`),
       ...mark.views.flatMap((view) =>
         problemsOf(model, mark, view).map(
           (problem) =>
@@ -55,8 +57,10 @@ function problemsOf(model: Model, { owner, writes }: Mark, view: View): readonly
   return [
     !remaining.some(({ action }) => action === 'upsert' || action === 'create') && 'was deleted',
     !isCurrent('title') && 'its title was replaced',
-view.user === owner ? !isCurrent('secret') && 'its owner misses its secret' : record['secret'] !== null && `${view.user} sees its secret`,
-record['cardId'] === missingCard && 'refers to a missing card',
+    view.user === owner
+      ? !isCurrent('secret') && 'its owner misses its secret'
+      : record['secret'] !== null && `${view.user} sees its secret`,
+    record['cardId'] === missingCard && 'refers to a missing card',
     !hasDefault && !isCurrent('color') && 'its color was replaced',
     hasDefault && colored && `a default has replaced ${describeWrite(colored)}`,
     ...miscounted.map((write) => `miscounts ${describeWrite(write)}`),

@@ -43,7 +43,7 @@ export class Marks {
   #increments = 0;
 
   constructor(app: Application, cardId: string) {
-this.#cardId = cardId;
+    this.#cardId = cardId;
     this.#app = app;
     this.#marks = [0, 1, 2].map(() => ({
       owner,
@@ -64,9 +64,10 @@ this.#cardId = cardId;
       for (let done = 0; done < stepsPerDevice && app.driver.admit(); done += 1) {
         await app.think(200);
         await app.submit(this.#anyWrite());
-        if (app.chance(0.5)) await readMarks(app, this.#marks, app.reader(app.pick([owner, guest])));
+        if (app.chance(0.5))
+          await readMarks(app, this.#marks, app.reader(app.pick([owner, guest])));
       }
-if (device === 0) await app.submit(this.#orphan(app.pick(this.#marks)));
+      if (device === 0) await app.submit(this.#orphan(app.pick(this.#marks)));
     };
     await Promise.all(Array.from({ length: devices }, (_, device) => act(device)));
     await app.retryAll();
@@ -111,7 +112,9 @@ if (device === 0) await app.submit(this.#orphan(app.pick(this.#marks)));
 
   #orphan(mark: Mark) {
     const input = { topic: mark.topic, title: 'orphan', cardId: missingCard };
-    return this.#app.chance(0.5) ? this.#write('upsert', [mark], input, { input }) : this.#write('createMany', [mark], input, { inputs: [input] });
+    return this.#app.chance(0.5)
+      ? this.#write('upsert', [mark], input, { input })
+      : this.#write('createMany', [mark], input, { inputs: [input] });
   }
 
   #edit(hasColor: boolean): Fields {
@@ -119,8 +122,8 @@ if (device === 0) await app.submit(this.#orphan(app.pick(this.#marks)));
     const isRelative = this.#increments < maxIncrements && this.#app.chance(0.7);
     return {
       title: `title ${number}`,
-secret: `secret ${number}`,
-...(number % 4 === 0 && { cardId: this.#cardId }),
+      secret: `secret ${number}`,
+      ...(number % 4 === 0 && { cardId: this.#cardId }),
       ...(hasColor && { color: `color ${number}` }),
       ...(isRelative && {
         labels: { add: [`label ${number}`] },
@@ -179,12 +182,13 @@ function whereOf(app: Application, marks: readonly Mark[]): Fields {
 export async function readMarks(
   app: Application,
   marks: readonly Mark[],
-{ user = owner, level }: { user?: string; level: LevelName },
+  { user = owner, level }: { user?: string; level: LevelName },
 ): Promise<boolean> {
   const start = app.driver.tick();
   const variables = { where: whereOf(app, marks), level };
   const { data, errors } = await app.client.send({
-user, document: documents.list,
+    user,
+    document: documents.list,
     variables,
   });
   if (!data || errors) return false;
