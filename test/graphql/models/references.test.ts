@@ -162,7 +162,9 @@ test('nor those in a field that it may not read', () =>
       await put('Task', 't', { ownerId: 'ada' });
       await send('deletePerson(id: "ada")');
       const guess = 'updateTask(id: "t", input: { ownerId: "ada" })';
-      expect([await send(guess, ada), await send(guess, user('ben'))]).toEqual(['ownerId', 'OK']);
+      for (const one of [guess, guess.replace('ada', 'eve')])
+        expect(await send(one, ada)).toBe('FORBIDDEN');
+      expect(await send(guess, user('ben'))).toBe('OK');
     },
   ));
 
