@@ -13,7 +13,7 @@ import type { Filter, Query, SummaryRequest } from '../../data/queries/query.ts'
 import { SortOrder } from '../../data/queries/sort-order.ts';
 import { memoize } from '../../base/runtime/memoize.ts';
 import type { PageArguments } from '../../data/service/indexes/index-api.ts';
-import type { Index } from '../../data/metadata/indexes/index-record.ts';
+import { isSpare, type Index } from '../../data/metadata/indexes/index-record.ts';
 import { checkInteger, checkPage } from '../../data/service/request/validation.ts';
 import type { Call, RangeResult } from '../../data/service/store.ts';
 import { authorizeKeyspace } from '../../security/tenancy/keyspace-patterns.ts';
@@ -30,6 +30,7 @@ import type { QueryRunnerDeps, Run } from './run.ts';
 import type { Contender } from './contenders.ts';
 import { runSearch, searchOf } from './search.ts';
 import { readSummaries, type SummaryResult } from './summaries.ts';
+import { PlannedCatalogs } from './planned-catalogs.ts';
 import { PlanReports, type PlanReport } from './plan-reports.ts';
 import { Retries } from './retries.ts';
 import type { Planned } from './task.ts';
@@ -133,16 +134,16 @@ async function attempt<Result>(
   const budget = shared.forField();
   const reads = new QueryReads(deps, budget, call, flags);
   const [retries, reports] = [new Retries(contender?.contest.unavailable), new PlanReports(plans)];
-  const storedOf = async ({ name }: Model) => (await store.keyspace(caller, name))?.indexes ?? [];
+  const catalogs = new PlannedCatalogs(store, caller);
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
     usableIndexes(of, stored).filter(
       (index) => retries.allows(of, index.name) && canUseIndex(caller, of, index),
     );
-  const stored = await storedOf(model);
   let kept: readonly Result[] | undefined;
   const keep = (fallback: readonly Result[]): void => void (kept = fallback);
   for (;;) {
     contender?.checkIndexes((index) => retries.allows(model, index));
+    const stored = await catalogs.of(model);
     const indexes = usable(model, stored);
     const memory = deps.openWorkspace();
     const execution = new Execution({
@@ -151,7 +152,7 @@ async function attempt<Result>(
       reads,
       budget,
       memory,
-      indexesOf: async (of) => (of === model ? indexes : usable(of, await storedOf(of))),
+      indexesOf: async (of) => (of === model ? indexes : usable(of, await catalogs.of(of))),
       readableOf: caller.role === 'USER' ? (of) => readableOf(store, call, of) : undefined,
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
@@ -162,7 +163,12 @@ async function attempt<Result>(
     });
     try {
       const run = { deps, budget, memory, model, reads, execution, reports, stored, indexes };
-      const outcome = await work(run, keep);
+      const outcome = await catalogs.unlessRenamed(work(run, keep));
+      if (!outcome) {
+        kept = undefined;
+        budget.refundAll();
+        continue;
+      }
       if (!isStop(outcome)) return outcome;
       const error = retries.after(outcome, run);
       if (error) throw error;
@@ -185,11 +191,15 @@ function authorize(deps: QueryRunnerDeps, model: Model, filter: Filter): void {
 
 const declaredIndexes = memoize((model: Model) => keyspaceFor(model).indexes);
 
-/** During a push, a keyspace can lack an index of the model, or have another one under its name. */
+/** During a push, a keyspace can lack an index of the model, or have it under another name. */
 function usableIndexes(model: Model, stored: readonly Index[]): readonly ModelIndex[] {
-  return model.indexes.filter(({ name }, at) => {
-    const [index, declared] = [stored.find((one) => one.name === name), declaredIndexes(model)[at]];
-    return index && declared && !index.failure && definitionOf(index) === definitionOf(declared);
+  return model.indexes.flatMap((index, at) => {
+    const declared = declaredIndexes(model)[at];
+    const fits = (one: Index): boolean =>
+      declared !== undefined && !one.failure && definitionOf(one) === definitionOf(declared);
+    if (stored.some((one) => one.name === index.name && fits(one))) return index;
+    const spare = stored.find((one) => isSpare(one) && fits(one));
+    return spare ? { ...index, name: spare.name } : [];
   });
 }
 

@@ -33,6 +33,7 @@ const noQuota = {};
 export interface ApiOptions {
   readonly quotaOf?: () => object;
   readonly policy?: DocumentPolicy | undefined;
+  readonly queryLimits?: Admission['queryLimits'];
 }
 
 /** A gateway's GraphQL engine, with the background work of typed models. Responses are what a client would parse. */
@@ -44,7 +45,7 @@ export class Api {
   constructor(
     world: World,
     gateway: Gateway,
-    { quotaOf = () => noQuota, policy }: ApiOptions = {},
+    { quotaOf = () => noQuota, policy, queryLimits }: ApiOptions = {},
   ) {
     const { process, store } = gateway;
     // Lookups and cascades use the assembled store, so a control must replace that too.
@@ -72,7 +73,7 @@ export class Api {
         changes: world.options.defects.userFeed?.(feed) ?? feed,
         rules: access.rules,
       },
-      admission: new Admission({ clock: deps.clock, timeouts, quotaOf }),
+      admission: new Admission({ clock: deps.clock, timeouts, quotaOf, queryLimits }),
       audit: new AuditLog({ ...deps, signer, entries: new MemoryLog() }),
       tenants: { getOwnTenant: ({ tenant }) => ({ storedName: tenant }) },
     };

@@ -10,7 +10,7 @@ import { declaredTypeAt } from '../../models/declared-members.ts';
 import type { KeyspaceSettings } from '../keyspaces/keyspace.ts';
 import { policies } from '../policies.ts';
 import type { Rule } from '../../rules/rule.ts';
-import type { Index, IndexFailure } from './index-record.ts';
+import { isSpare, type Index, type IndexFailure } from './index-record.ts';
 import { usersCanWriteList } from './user-lists.ts';
 
 /** The indexes of a keyspace, as its directory record stores them. */
@@ -34,6 +34,18 @@ export function checkCanAdd(keyspace: string, indexes: readonly Index[], input: 
   if (indexes.length < limit) return;
   const message = `Cannot create index "${name}": keyspace "${keyspace}" already has ${indexes.length} indexes (limit ${limit}). Drop one first.`;
   throw badInput(message, 'name', { limit, value: indexes.length + 1 });
+}
+
+/** Like `checkCanAdd`. The indexes that a push holds only while it replaces others do not count toward the limit. */
+export function checkPushCanAdd(
+  keyspace: string,
+  indexes: readonly Index[],
+  input: IndexInput,
+): void {
+  const counted = indexes.filter(
+    (index) => index.name === input.name || ![index, input].some(isSpare),
+  );
+  checkCanAdd(keyspace, counted, input);
 }
 
 function describeExisting(existing: Index, input: IndexInput): string {
@@ -67,6 +79,22 @@ export function withoutIndex(
   const indexes = catalog.indexes.filter((index) => index.name !== name);
   if (indexes.length === catalog.indexes.length) return undefined;
   return { version: versionAfter(catalog.version, nowMs), indexes };
+}
+
+/** Renames the indexes that have these IDs. Readers notice by the version that a name has passed to another index. */
+export function withNames(
+  catalog: CatalogRecord,
+  names: ReadonlyMap<string, string>,
+  nowMs: number,
+): CatalogRecord {
+  if (catalog.indexes.every(({ id, name }) => (names.get(id) ?? name) === name)) return catalog;
+  return {
+    version: versionAfter(catalog.version, nowMs),
+    indexes: catalog.indexes.map((index) => ({
+      ...index,
+      name: names.get(index.id) ?? index.name,
+    })),
+  };
 }
 
 /**

@@ -15,6 +15,17 @@ export interface Index extends IndexDefinition {
   readonly failure?: IndexFailure | undefined;
 }
 
+/** The name under which a push builds the index that will replace this one. */
+export const successorName = ({ id }: Index): string => `new_${id}`;
+
+/** The name that an index has between its replacement and its drop. */
+export const formerName = ({ id }: Index): string => `old_${id}`;
+
+/** Returns true for an index with a `successorName` or a `formerName`. */
+export function isSpare({ name }: { readonly name: string }): boolean {
+  return /^(new|old)_[0-9a-z]+$/.test(name);
+}
+
 export interface IndexFailure {
   /** The first violations that the build found; at most `indexLimits.violations`. */
   readonly violations: readonly IndexViolation[];

@@ -6,13 +6,18 @@ import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import { unlinkedReferences } from '../../metadata/keyspaces/link.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { IndexBuilder } from '../../service/indexes/index-builder.ts';
-import { rulesCacheMs, type Directory } from '../../metadata/keyspaces/directory.ts';
+import {
+  keyspaceCacheMs,
+  rulesCacheMs,
+  type Directory,
+} from '../../metadata/keyspaces/directory.ts';
 import { toSettings, type Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { waitUntilLoaded } from '../../metadata/keyspaces/propagation.ts';
 import { fenceForModels } from '../../metadata/keyspaces/settings-fence.ts';
 import { slowWriteMs } from '../../service/write/prepared-write.ts';
 import { needsPreparation, releasesFields } from '../../metadata/keyspaces/fixed-fields.ts';
+import { waitForSuccessors } from './build-successors.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
 import { hasChanges, isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
@@ -22,6 +27,7 @@ import { renewAfterMs, type PushLease } from './push-lease.ts';
 import { dropReplacedIndexes, keepReplacedIndexes } from './replaced-indexes.ts';
 import type { SchemaDirectory } from './schema-directory.ts';
 import { unpackSchema, type PushedSchema } from './schema-records.ts';
+import { addSuccessors } from './successor-indexes.ts';
 import type { UnfinishedPush } from './unfinished-pushes.ts';
 
 export interface ApplyDeps {
@@ -75,11 +81,12 @@ export async function fenceEarlierPush(
 export async function applyPlan(
   deps: ApplyDeps,
   lease: PushLease,
-  { schema, isNewVersion, author, targets }: PushPlan,
+  { schema, isNewVersion, author, targets: planned }: PushPlan,
 ): Promise<boolean> {
   // A plan that undoes a push, or finishes one of an older gateway, can need a level that the push did not.
-  const settings = targets.map((target) => target.settings);
+  const settings = planned.map((target) => target.settings);
   await fenceForModels(deps.coordinator, deps.cluster, settings);
+  const targets = await buildSuccessors(deps, lease, planned);
   const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
   if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
@@ -90,12 +97,33 @@ export async function applyPlan(
   const steps = outdated.length > 0 ? changes.map((step) => deferCascades(step, targets)) : changes;
   await waitForBuilds(deps, lease, await writeAll(deps, lease, steps));
   await startCascades(deps, lease, steps, outdated);
-  const isWaiting =
-    steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
   if (steps.some(showsUsersNewFields)) await deps.coordinator.clock.sleep(rulesCacheMs);
   await requestPartitioners(deps, lease, targets);
   if (isNewVersion) await deps.schemas.publish(lease, schema, author);
+  // Other gateways query the replaced indexes until they have the new keyspaces and the new schema.
+  if (steps.some(({ hasSuccessors }) => hasSuccessors))
+    await deps.coordinator.clock.sleep(keyspaceCacheMs);
+  const isWaiting =
+    steps.some(({ keptIndexes }) => keptIndexes) && (await dropKeptIndexes(deps, lease, schema));
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
+}
+
+/** Returns the targets with their keyspaces as they are afterward. The published schema is unaffected until then. */
+async function buildSuccessors(
+  deps: ApplyDeps,
+  lease: PushLease,
+  targets: readonly KeyspaceTarget[],
+): Promise<readonly KeyspaceTarget[]> {
+  const startMs = deps.coordinator.clock.monotonicMs();
+  await writeAll(
+    deps,
+    lease,
+    targets.flatMap((target) => addSuccessors(target) ?? []),
+  );
+  const built: KeyspaceTarget[] = [];
+  for (const target of targets)
+    built.push(await waitForSuccessors(deps, lease, { target, startMs }));
+  return built;
 }
 
 async function requestPartitioners(
@@ -188,7 +216,7 @@ export async function isPreparing(
   return (await directory.list(tenant)).some(needsPreparation);
 }
 
-/** Drops the replaced unique indexes whose successors have been built. Returns true if others remain. */
+/** Drops the replaced indexes whose successors have been built. Returns true if others remain. */
 export async function dropKeptIndexes(
   deps: ApplyDeps,
   lease: PushLease,
@@ -221,8 +249,10 @@ async function writeAll(deps: ApplyDeps, lease: PushLease, targets: readonly Key
     const keyspace = await write(deps, lease, target);
     const { droppedIndexes, existing } = target;
     if (droppedIndexes.some(({ unique }) => unique)) deps.directory.onUniqueDropped();
-    if (keyspace && keyspace.indexVersion !== existing?.indexVersion)
-      builds.push(deps.indexBuilder.build(keyspace));
+    if (!keyspace || keyspace.indexVersion === existing?.indexVersion) continue;
+    const build = deps.indexBuilder.build(keyspace);
+    // Successors are built already, and the old schema should not meet them for longer than necessary.
+    if (!target.hasSuccessors || target.addedIndexes.length > 0) builds.push(build);
   }
   return builds;
 }

@@ -1,9 +1,9 @@
-import { StoreError } from '../../../base/errors.ts';
 import { withCascadeStarts } from '../../metadata/keyspaces/link.ts';
 import {
-  checkCanAdd,
+  checkPushCanAdd,
   withDecodings,
   withIndex,
+  withNames,
   withoutIndex,
 } from '../../metadata/indexes/catalog-changes.ts';
 import {
@@ -13,6 +13,7 @@ import {
 } from '../../metadata/keyspaces/keyspace-record.ts';
 import { checkLevelKept } from '../../metadata/indexes/required-level.ts';
 import type { KeyspaceTarget } from './model-state.ts';
+import { keyspaceReplaced } from './push-errors.ts';
 import { pushOvertaken } from './push-lease.ts';
 
 /** Returns a keyspace's directory record after a push. Its settings, rules, shape and indexes change in one step. */
@@ -61,13 +62,9 @@ function catalogAfterPush(
   const keptNames = new Map(keptIndexes.map((index) => [index.id, index.name]));
   for (const index of droppedIndexes.filter(({ id }) => !keptNames.has(id)))
     catalog = withoutIndex(catalog, index.name, nowMs) ?? catalog;
-  const indexes = catalog.indexes.map((index) => ({
-    ...index,
-    name: keptNames.get(index.id) ?? index.name,
-  }));
-  catalog = { ...catalog, indexes };
+  catalog = withNames(catalog, keptNames, nowMs);
   for (const index of addedIndexes) {
-    checkCanAdd(name, catalog.indexes, index);
+    checkPushCanAdd(name, catalog.indexes, index);
     catalog = withIndex(catalog, index, nowMs, rules);
   }
   return catalog;
@@ -78,6 +75,5 @@ function checkSameKeyspace(
   { name, existing }: KeyspaceTarget,
 ): void {
   if ((live && keyspaceOf('', name, live).storageName) === existing?.storageName) return;
-  const message = `Keyspace "${name}" was created or dropped during the push.`;
-  throw new StoreError('CONFLICT', message, { keyspace: name });
+  throw keyspaceReplaced(name);
 }

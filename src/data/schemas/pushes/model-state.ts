@@ -26,8 +26,10 @@ export interface KeyspaceTarget {
   readonly settings: KeyspaceSettings;
   readonly droppedIndexes: readonly Index[];
   readonly addedIndexes: readonly IndexInput[];
-  /** The dropped indexes that stay for now, possibly under another name. See `keepReplacedIndexes`. */
+  /** The dropped indexes that stay, possibly under another name. See `keepReplacedIndexes`. */
   readonly keptIndexes?: readonly Index[];
+  /** Set if some of them take the place of others. */
+  readonly hasSuccessors?: true;
   /** The references whose cascades do not start yet. See `startCascades`. */
   readonly deferredCascades?: readonly string[];
 }
@@ -154,6 +156,6 @@ export function isSameJson(a: unknown, b: unknown): boolean {
   return isDeepStrictEqual(stored(a), stored(b));
 }
 
-function serves(index: Index, wanted: IndexInput): boolean {
+export function serves(index: Index, wanted: IndexInput): boolean {
   return !index.failure && isDeepStrictEqual(toIndexInput(index), toIndexInput(wanted));
 }

@@ -1,7 +1,7 @@
 import { StoreError } from '../../../base/errors.ts';
 import type { CompiledSchema } from '../../models/model.ts';
 import type { Topology } from '../../../replication/placement/membership.ts';
-import { checkCanAdd } from '../../metadata/indexes/catalog-changes.ts';
+import { checkPushCanAdd } from '../../metadata/indexes/catalog-changes.ts';
 import { storedListCheckOf } from '../../service/indexes/overflow-check.ts';
 import { usersCanWriteList } from '../../metadata/indexes/user-lists.ts';
 import { checkSettings } from '../../metadata/keyspaces/keyspace-record.ts';
@@ -34,7 +34,7 @@ export function findSettingsProblems(target: KeyspaceTarget, topology: Topology)
   const problem =
     findPartitionChange(target) ?? findDerivedIdChange(target) ?? findRegionChange(target);
   if (problem) return [problem];
-  const { name, existing, settings, droppedIndexes, addedIndexes } = target;
+  const { name, existing, settings, droppedIndexes } = target;
   const fixed = (['conflicts', 'replicationFactor'] as const).flatMap((setting) => {
     if (!existing || existing[setting] === settings[setting]) return [];
     const current = `${setting}: ${existing[setting]}`;
@@ -52,10 +52,11 @@ export function findSettingsProblems(target: KeyspaceTarget, topology: Topology)
       checkLeaderRegion(name, settings, topology);
     checkSettings(name, settings, topology.members.length);
     const indexes = (existing?.indexes ?? []).filter((index) => !droppedIndexes.includes(index));
-    indexes.push(...(keepReplacedIndexes(target).keptIndexes ?? []));
+    const { keptIndexes = [], addedIndexes } = keepReplacedIndexes(target);
+    indexes.push(...keptIndexes);
     checkLevelKept(name, settings, indexes);
     for (const index of addedIndexes) {
-      checkCanAdd(name, indexes, index);
+      checkPushCanAdd(name, indexes, index);
       indexes.push({ ...index, id: '', isReady: false });
     }
     return [];

@@ -30,6 +30,11 @@ export function versionConflict(version: number, expected: number): StoreError {
   );
 }
 
+export function keyspaceReplaced(keyspace: string): StoreError {
+  const message = `Keyspace "${keyspace}" was created or dropped during the push.`;
+  return new StoreError('CONFLICT', message, { keyspace });
+}
+
 export function pushInterrupted({ code, phrase: cause, details }: StoreError): StoreError {
   return new StoreError(
     code,

@@ -2,6 +2,7 @@ import type { PushCondition } from '../../metadata/cluster/cluster-health.ts';
 import type { Job, JobKind, JobOutcome, JobStatus } from '../../service/jobs/job.ts';
 import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { needsPreparation } from '../../metadata/keyspaces/fixed-fields.ts';
+import { findUnbuiltSuccessor } from './build-successors.ts';
 import { targetsFor, type KeyspaceTarget } from './model-state.ts';
 import { isLeased, isRenewed } from './push-lease.ts';
 import { RecordPreparer, type PreparerDeps } from './record-preparer.ts';
@@ -98,11 +99,14 @@ export class PushFinisher implements JobKind<PushJob> {
     return (await Promise.all(conditions)).flat();
   }
 
-  /** Advances the background work of a published schema. Returns false if the next step needs the lease. */
+  /** Advances the work that needs no lease. Returns false if the next step needs it. */
   async #continueWaiting(push: UnfinishedPush): Promise<boolean> {
-    if (!push.progress.isWaiting) return false;
     const { indexBuilder } = this.#deps;
     const { targets, unprepared } = await this.#readKeyspaces(push);
+    if (!push.progress.isWaiting) {
+      for (const target of targets) if (await findUnbuiltSuccessor(this.#deps, target)) return true;
+      return false;
+    }
     const waiting = targets.filter((target) => dropReplacedIndexes(target) === 'WAIT');
     for (const { existing } of waiting) if (existing) indexBuilder.wake(existing);
     // A preparation can be blocked for long, and must not delay dropping an index.

@@ -1,22 +1,41 @@
 import { isEnforced } from '../../metadata/indexes/catalog-changes.ts';
-import type { Index } from '../../metadata/indexes/index-record.ts';
+import { formerName, type Index } from '../../metadata/indexes/index-record.ts';
 import type { KeyspaceTarget } from './model-state.ts';
+import { successionsOf } from './successor-indexes.ts';
 
 /**
- * Keeps the unique indexes that a target drops while one of its own is being built. An index that is not ready accepts
- * duplicates of records that its build has not reached, so a write that both schemas refuse could otherwise succeed.
+ * Gives each successor the name of the index that it replaces, and keeps that one for the gateways that still use it.
+ *
+ * It also keeps the unique indexes that a target drops while one of its own is being built. An index that is not ready
+ * accepts duplicates of records that its build has not reached, so a write that both schemas refuse could otherwise
+ * succeed.
  */
 export function keepReplacedIndexes(target: KeyspaceTarget): KeyspaceTarget {
-  const { settings, droppedIndexes, addedIndexes } = target;
-  if (!addedIndexes.some(({ unique }) => unique) && buildingUnique(target).length === 0)
-    return target;
+  const { settings, droppedIndexes } = target;
   const names = settings.modelIndexes ?? [];
-  const keptIndexes = droppedIndexes
-    .filter((index) => isEnforced(index) && index.isReady)
-    .map((index) => (names.includes(index.name) ? { ...index, name: `old_${index.id}` } : index));
-  if (keptIndexes.length === 0) return target;
-  const modelIndexes = [...names, ...keptIndexes.map(({ name }) => name)];
-  return { ...target, keptIndexes, settings: { ...settings, modelIndexes } };
+  const successions = successionsOf(target).filter(({ successor }) => successor);
+  const successors = successions.flatMap(({ successor, wanted: { name } }) =>
+    successor ? { ...successor, name } : [],
+  );
+  const buildsUnique = [...target.addedIndexes, ...buildingUnique(target)].some(
+    ({ unique }) => unique,
+  );
+  const isKept = (index: Index): boolean =>
+    successions.some(({ current }) => current === index) ||
+    (buildsUnique && isEnforced(index) && index.isReady);
+  const former = droppedIndexes
+    .filter((index) => isKept(index) && successors.every(({ id }) => id !== index.id))
+    .map((index) => (names.includes(index.name) ? { ...index, name: formerName(index) } : index));
+  if (former.length === 0) return target;
+  return {
+    ...target,
+    settings: { ...settings, modelIndexes: [...names, ...former.map(({ name }) => name)] },
+    addedIndexes: target.addedIndexes.filter(({ name }) =>
+      successors.every((one) => one.name !== name),
+    ),
+    keptIndexes: [...former, ...successors],
+    ...(successors.length > 0 && { hasSuccessors: true }),
+  };
 }
 
 /**

@@ -270,7 +270,7 @@ test.each([
 ])(
   'a gateway that still has %s shares records and unique values with one that has %s',
   (from, to, old, same) =>
-    withTenants(async ({ world, here, there, push, ask }) => {
+    withTenants(async ({ world, here, push, ask }) => {
       for (const type of ['Int', from]) await push(item(`a: ${type} @unique`));
       const pushed = await here.schemas.reload('t');
       const schemas = { getFresh: () => pushed, cachedVersion: () => undefined };
@@ -284,9 +284,6 @@ test.each([
       expect((await run(`mutation { createItem(input: { a: ${old} }) { id } }`)).code).toBe(
         'UNIQUE_VIOLATION',
       );
-      // As with any replaced index, queries are refused until the gateway has reloaded the keyspace.
-      expect((await run(`{ itemsByA(a: ${old}) { nodes { a } } }`)).code).toBe('INDEX_BUILDING');
-      await there.keyspace('Item');
       for (const field of [`itemsByA(a: ${old})`, `items(where: { a: { gte: ${old} } })`])
         expect((await run(`{ all: ${field} { nodes { a } } }`)).text).toBe(
           `{"data":{"all":{"nodes":[{"a":${old}}]}}}`,

@@ -9,25 +9,11 @@ import { checkPushes } from '../../../simulation/checkers/pushes.ts';
 import { pushControls, withoutFencing } from '../../../simulation/controls/pushes.ts';
 import { Pusher } from '../../../simulation/workloads/pushes.ts';
 import { GatewayKilled } from '../../../simulation/world/gateway.ts';
-import { admin, connect, failure, withGateways } from './support.ts';
+import { admin, beforeStep, connect, failure, withGateways } from './support.ts';
 
 const never = new Promise(() => undefined);
 const noQuorum = () => Promise.reject(new StoreError('QUORUM_UNAVAILABLE', 'No quorum.'));
 const health = ({ store }) => store.cluster().checkHealth();
-
-/** Calls `fault` before a gateway's nth change of a system record. The change then gets a new deadline. */
-function beforeStep({ deps: { consensus, clock } }, step, fault) {
-  const run = consensus.run.bind(consensus);
-  let count = 0;
-  consensus.run = async (key, request) => {
-    if (key.ref.tenant !== '$system' || ++count !== step) return run(key, request);
-    await fault();
-    return run(key, {
-      ...request,
-      plan: { ...request.plan, deadlineMs: clock.monotonicMs() + 5_000 },
-    });
-  };
-}
 
 /** Each interrupts the push of schema 2 at the gateway `here`. It resolves when that gateway may continue. */
 const faults = {
@@ -258,10 +244,10 @@ describe('after a gateway has died during a push', () => {
   });
 });
 
-test('a unique index whose fields change stays enforced until its successor is ready', () =>
+test('a dropped unique index stays enforced until the one that its push adds is ready', () =>
   withGateways(async ({ world, here, there }) => {
     const sdl = (field) =>
-      `type Task @model @index(name: "one", unique: true, fields: ["${field}"]) { id: ID! a: Int b: Int }`;
+      `type Task @model @index(name: "by_${field}", unique: true, fields: ["${field}"]) { id: ID! a: Int b: Int }`;
     await here.push(sdl('a'));
     await here.put('Task', 'x', { a: 1, b: 1 });
     for (const { assembled } of [here, there]) assembled.indexBuilder.stop();
@@ -274,7 +260,7 @@ test('a unique index whose fields change stays enforced until its successor is r
     connect(world.gateways[1].assembled).schemas.startFinishing();
     await world.sleep(30_000);
     const { indexes } = await here.keyspace('Task');
-    expect(indexes).toMatchObject([{ name: 'one', fields: ['/b'], isReady: true }]);
+    expect(indexes).toMatchObject([{ name: 'by_b', fields: ['/b'], isReady: true }]);
     expect(await openSchemas(here.assembled).unfinished.list()).toEqual([]);
   }));
 

@@ -90,7 +90,9 @@ describe('one push adds a field with a default, an index and a rule, while a use
 
   test('control: the index lacks the default', async () => {
     const alter = ({ catalog, ...record }) => {
-      const indexes = catalog?.indexes.map((one) => ({ ...one, defaults: undefined }));
+      const indexes = catalog?.indexes.map((one) =>
+        one.name === 'byIt' ? { ...one, defaults: undefined } : one,
+      );
       return { ...record, catalog: catalog && { ...catalog, indexes } };
     };
     await expect(run(20, alter)).rejects.toThrow('"id": "t69"');

@@ -67,3 +67,17 @@ export function failure(promise) {
     (error) => error,
   );
 }
+
+/** Calls `fault` before a gateway's nth change of a system record. The change then gets a new deadline. */
+export function beforeStep({ deps: { consensus, clock } }, step, fault) {
+  const run = consensus.run.bind(consensus);
+  let count = 0;
+  consensus.run = async (key, request) => {
+    if (key.ref.tenant !== '$system' || ++count !== step) return run(key, request);
+    await fault();
+    return run(key, {
+      ...request,
+      plan: { ...request.plan, deadlineMs: clock.monotonicMs() + 5_000 },
+    });
+  };
+}
