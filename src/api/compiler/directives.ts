@@ -49,6 +49,7 @@ const foreignDirectives = new Map([
   ['length', 'Use @check(minLength, maxLength).'],
   ['range', 'Use @check(min, max).'],
   ['readonly', 'Use @immutable.'],
+  ['mustExist', 'Add a relation with @belongsTo(field: "...", mustExist: true).'],
   ['hasOne', 'Store the ID of the other record, and use @belongsTo(field: "...").'],
   ['relation', 'Use @belongsTo(field: "...") or @hasMany(index: "...").'],
 ]);

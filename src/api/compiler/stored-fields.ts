@@ -55,6 +55,7 @@ export function readStoredFields(
 }
 
 const idHints: Readonly<Record<string, string>> = {
+  allow: 'Move it to the type. A user who can read a record can always read its ID.',
   check: 'Remove it. Use @generated, or test id in an @allow rule.',
   searchable: 'Remove it, and add a field such as "title: String! @searchable".',
   caseInsensitive: 'Remove it, and add a field such as "name: String! @unique @caseInsensitive".',

@@ -96,3 +96,28 @@ test('a revert and a restore keep references, derived IDs, hidden fields and cha
     await other.close();
   }
 });
+
+test('an export keeps the defaults that its records read as, in the same model and in a new one', async () => {
+  const model = (name, fields) => `type ${name} @model { id: ID! name: String ${fields} }`;
+  const withDefault = (name, value) => {
+    const given = `@default(value: ${value})`;
+    const fields = `isOpen: Boolean! ${given} boxes: [${name}Box!]`;
+    return `${model(name, fields)} type ${name}Box { size: Int isFull: Boolean ${given} }`;
+  };
+  const base = sdl.replace('{ UP }', '{ YES @renamed(from: "UP") }').replace('Int', 'BigInt');
+  await push(`${base} ${model('Old', 'boxes: [OldBox!]')} type OldBox { size: Int }`);
+  await load('Old', [{ id: 'a', name: 'first', boxes: [{ size: 1 }] }]);
+  await push(base + withDefault('Old', false));
+  await push(base + withDefault('Old', true) + withDefault('Fresh', true));
+  const { out } = await run(['export', 'Old']);
+  expect(await load('Old', out)).toMatchObject({ written: 0, kept: 1 });
+  for (const name of ['Old', 'Fresh']) {
+    expect(await load(name, out.replace('first', 'second'))).toMatchObject({ written: 1 });
+    const query = `{ it: ${name.toLowerCase()}(id: "a") { name isOpen boxes { isFull } } }`;
+    expect((await mustSend(edge().url, query)).it).toEqual({
+      name: 'second',
+      isOpen: false,
+      boxes: [{ isFull: false }],
+    });
+  }
+});

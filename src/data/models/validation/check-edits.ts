@@ -126,7 +126,7 @@ function findIncrementMisfit(
   amount: unknown,
 ): Misfit | undefined {
   if (isDecimalType(type))
-    return { path, problem: 'is stored as a string, so "increment" does not apply. Use "set"' };
+    return { path, problem: 'is a BigInt or a Decimal, so "increment" does not apply. Use "set"' };
   if (!isScalar(type, 'Int') && !isScalar(type, 'Float'))
     return { path, problem: 'is not a number, so "increment" does not apply' };
   if (check) return { path, problem: uncheckedSum };

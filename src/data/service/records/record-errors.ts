@@ -19,7 +19,7 @@ export function notFoundError(
 }
 
 export function existsError(ref: RecordRef): StoreError {
-  const message = `${recordName(ref)} already exists. Update it, or create the record with another ID.`;
+  const message = `${recordName(ref)} already exists. Update or upsert it, or create the record with another ID.`;
   return new StoreError('CONFLICT', message, { ...ref });
 }
 

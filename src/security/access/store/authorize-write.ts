@@ -12,6 +12,7 @@ import { isProtected } from '../../../data/models/protected-fields.ts';
 import type { Access, RuleVerdict } from '../../../data/rules/decide.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import type { Keyspace } from '../../../data/metadata/keyspaces/keyspace.ts';
+import { checkPointer } from '../../../replication/merging/path-checks.ts';
 import { policies } from '../../../data/metadata/policies.ts';
 import { checkWriteOptions } from '../../../data/service/request/validation.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
@@ -72,6 +73,7 @@ export async function authorizeWrite(
   const { keyspace } = request;
   checkKey(key);
   checkWriteOptions(write);
+  for (const { path } of write.changes ?? []) checkPointer(path);
   checkCurrentFields(keyspace, write);
   const idempotencyKey = scopeIdempotencyKey(request.caller, write);
 

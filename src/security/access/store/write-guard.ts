@@ -54,7 +54,7 @@ export function createGuard(request: UserRequest, write: IntendedWrite): WriteGu
       unmet = ofFields;
       return ofFields.verdict;
     },
-    denial: () => request.denial(deniedWrite(write, unmet)),
+    denial: () => request.denial(deniedWrite(write, reasonFor(write, unmet))),
     lacksInputs: () => request.lookups.hasMissing,
     refresh: () => refreshLookups(request),
   };
@@ -114,4 +114,13 @@ async function refreshLookups(request: UserRequest): Promise<boolean> {
   if (!lookups.hasMissing && !lookups.hasCached) return false;
   await request.loadLookups();
   return true;
+}
+
+/** Every guarded upsert gets this advice, because it must not show whether a hidden record exists. */
+function reasonFor({ record }: IntendedWrite, unmet: Reason | undefined): Reason | undefined {
+  if (record?.action !== 'upsert' || (unmet?.advice ?? unmet?.field)) return unmet;
+  return {
+    advice:
+      'This upsert needs CREATE for a new record, and both READ and UPDATE for an existing one.',
+  };
 }

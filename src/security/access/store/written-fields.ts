@@ -63,7 +63,7 @@ export function decideFields(
 function adviceFor(operation: Operation, write: IntendedWrite): string | undefined {
   if (operation === 'READ') return needsRead;
   return operation === 'UPDATE' && isWhole(write)
-    ? 'A put writes every field. Use an update that names the fields to change.'
+    ? 'A put writes every field. Use an update that names the fields to change, or give a new record their current defaults.'
     : undefined;
 }
 

@@ -224,6 +224,37 @@ test.each([
   }),
 );
 
+test('an old bound with a time of day selects the same dates', () =>
+  withTenants(async ({ world, api, push, ask }) => {
+    await push(item('b: Int a: DateTime', index('b', 'a')));
+    for (const day of [4, 5, 6])
+      await ask(create, { input: { id: `${day}`, b: 1, a: `2027-01-0${day}T00:00:00Z` } });
+    const filters = ['lt', 'lte', 'gt', 'gte'].map(
+      (name) => `items(where: { a: { ${name}: $t } })`,
+    );
+    const fields = [...filters, 'itemsBy_a(b: 1, a: { from: $t })', 'itemsBy_a(b: 1, a: { to: $t })'];
+    const selections = fields.map((field, at) => `f${at}: ${field} { nodes { id } }`);
+    const request = { principal: admin, variables: { t: '2027-01-05T12:00:00Z' } };
+    const all = () =>
+      api.execute({ ...request, document: `query ($t: DateTime) { ${selections.join()} }` });
+    const before = await all();
+    const seen = [];
+    const document =
+      'subscription ($t: DateTime) { e: itemsChanged(where: { a: { lt: $t } }) { ... on ItemChanged { item { a } } } }';
+    const end = api.subscribe({ ...request, document }, (event) =>
+      seen.push(event.errors ?? event.data.e.item),
+    );
+    await world.sleep(1_000);
+    await push(item('b: Int a: Date', index('b', 'a')));
+    expect(await all()).toEqual({ data: before.data });
+    await world.sleep(5_000);
+    seen.length = 0;
+    for (const a of ['2027-01-06', '2027-01-05']) await ask(create, { input: { a } });
+    await world.sleep(2_000);
+    end();
+    expect(seen.filter(Boolean)).toEqual([{ a: '2027-01-05' }]);
+  }));
+
 test.each(['', '@generated'])('a creation %s is applied once if it is retried after a push', (id) =>
   withTenants(async ({ push, ask }) => {
     const schema = (type, rank) =>

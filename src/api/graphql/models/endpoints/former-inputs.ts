@@ -18,7 +18,7 @@ import {
   type ValueNode,
   type VariableDefinitionNode,
 } from 'graphql';
-import { convert } from '../../../../base/json/conversions.ts';
+import { convert, toDateBound } from '../../../../base/json/conversions.ts';
 import { maxNestingDepth } from '../../../../base/json/nesting-limit.ts';
 import { apiShapeOf } from '../../../../data/models/aliases.ts';
 import { isDecimalType } from '../../../../data/models/exact-scalars.ts';
@@ -35,6 +35,8 @@ type Changed = readonly Extract<FieldType, { kind: 'scalar' }>[];
 interface Place {
   readonly type: GraphQLNamedInputType | undefined;
   readonly changed: Changed;
+  /** Set if the place is an operator of a filter or a range of dates. */
+  readonly operator?: string | undefined;
 }
 
 /** The uses of one variable where one type is expected. Each further type gets a copy, under another `name`. */
@@ -110,7 +112,9 @@ export class FormerInputs {
       if (!place.type || place.type.name === 'JSON') return source;
       const all = uses.get(source) ?? [];
       uses.set(source, all);
-      const same = all.find(({ type }) => type === place.type);
+      const same = all.find(
+        ({ type, operator }) => type === place.type && operator === place.operator,
+      );
       const name = same?.name ?? (all.length === 0 ? source : `__${source}_${all.length}`);
       if (!same) all.push({ ...place, source, name });
       return name;
@@ -154,6 +158,8 @@ export class FormerInputs {
     return {
       type: field && getNamedType(field.type),
       changed: own ? [...new Set([...own, ...changed])] : changed,
+      operator:
+        changed.length > 0 && /^Date(Filter|Range)_*$/.test(type?.name ?? '') ? name : undefined,
     };
   }
 
@@ -193,7 +199,7 @@ export class FormerInputs {
     const scalar = changed.find((one) => one.name === type?.name && conversionOf(one));
     // A decimal takes a number from the request's text, which has all its digits. Parsing may have rounded this one.
     if (!scalar || (isDecimalType(scalar) && !isCopy) || isLong(value)) return value;
-    return convert(conversionOf(scalar), value);
+    return convert(conversionOf(scalar), toDateBound(place.operator, value));
   }
 }
 

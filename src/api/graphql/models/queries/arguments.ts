@@ -16,7 +16,7 @@ import { fieldsOf, isComparable, isToMany, operatorsOf, type Operator } from './
 import { checkFilterSize, checkFoldedSize, isObject, queryLimits } from './filter-size.ts';
 import { apiShapeOf, memberName } from '../../../../data/models/aliases.ts';
 import { conversionOf, toStoredLeaf } from '../../../../data/models/stored-forms.ts';
-import { convert } from '../../../../base/json/conversions.ts';
+import { convert, toDateBound } from '../../../../base/json/conversions.ts';
 
 export interface FilterScope {
   readonly models: ReadonlyMap<string, Model>;
@@ -173,7 +173,10 @@ function readOperators(subject: Subject, field: Field, input: unknown, at: strin
     const here = `${at}.${name}`;
     const operator = name as Operator;
     if (!allowed.includes(operator)) throw unknownMember(here, allowed);
-    const operand = (one: unknown): Scalar => toOperand(subject.model, field, one, here);
+    // A subscription's arguments can be from before the field became a Date.
+    const isFormerTime = conversionOf(field.type) === 'date';
+    const operand = (one: unknown): Scalar =>
+      toOperand(subject.model, field, isFormerTime ? toDateBound(name, one) : one, here);
     switch (operator) {
       case 'ignoreCase':
         return [];

@@ -52,7 +52,9 @@ export function checkBatch({
     );
   const [field, value] = inputs ? ['inputs', inputs.length] : ['ids', ids?.length ?? 0];
   if (value > limit) {
-    const message = `Argument "${field}" has too many items: ${value} (limit ${limit}). Nothing was written. Split them across several requests.`;
+    const advice =
+      value > maxBatchRecords ? 'Split them across several requests' : 'Raise "atMost"';
+    const message = `Argument "${field}" has too many items: ${value} (limit ${limit}). Nothing was written. ${advice}.`;
     throw badInput(message, 'atMost', { limit, value });
   }
   if (expectedIds && expectedIds.length !== value)

@@ -23,7 +23,7 @@ import { fetchRole } from '../import/destination.ts';
 import { fetchShape, hasPrivateFields, suggestModel } from '../model-shape.ts';
 import { retryTransient } from '../transient-errors.ts';
 import { chooseFormat } from './choose-format.ts';
-import { withoutReusedNames } from './reused-names.ts';
+import { portableRows } from './portable-rows.ts';
 import { currentName } from '../../../../data/models/current-names.ts';
 
 export async function exportCommand(
@@ -39,7 +39,7 @@ export async function exportCommand(
   const client = createRetryingClient(flags, ctx);
   const { keyspace, model, shape } = await resolveSource(flags, client, source);
   await warnAboutHiddenFields(model, client, ctx);
-  const prune = withoutReusedNames(model);
+  const toPortable = portableRows(model);
   const format = formatFor(shape);
   const isResumed = flags['resume'] === true;
   const descriptor = JSON.stringify({
@@ -58,7 +58,10 @@ export async function exportCommand(
   if (target.after === undefined) await target.write(encode(format.header), undefined);
   const scan = { keyspace, ...parseBounds(flags), after: target.after };
   for await (const { entries, cursor } of scanPages(client, scan)) {
-    await target.write(encode(entries.map(prune).map(format.row).join('')), cursor ?? undefined);
+    await target.write(
+      encode(entries.map(toPortable).map(format.row).join('')),
+      cursor ?? undefined,
+    );
     lacksExpiry ||= entries.some(
       ({ current }) => current.inConflict && current.siblings[0]?.expiresAt === undefined,
     );

@@ -21,6 +21,7 @@ import { FileError } from '../decode.ts';
 import { excerpt, withOptionAdvice, type Row } from '../row.ts';
 import { withoutStrayMembers } from '../typed/stray-members.ts';
 import type { Destination } from './destination.ts';
+import { withFirstDefaults } from '../first-defaults.ts';
 import { everyRow } from './problems.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
 
@@ -32,11 +33,11 @@ export function leavesUnchanged(shape: RecordShape, json: string, stored: string
   return sameJson(after, before);
 }
 
-/** Sorts each set, and drops the nulls that read the same as a missing member. */
-function normalize({ fields }: RecordShape, json: string): string {
+/** Sorts each set, adds the first defaults, and drops the nulls that read the same as a missing member. */
+function normalize(shape: RecordShape, json: string): string {
   if (!json.startsWith('{')) return json;
-  const members = new Map(memberTexts(json));
-  for (const field of fields) {
+  const members = new Map(memberTexts(withFirstDefaults(shape, json)));
+  for (const field of shape.fields) {
     const name = memberName(field);
     const text = members.get(name);
     if (text === 'null' && field.defaultValue === undefined) members.delete(name);

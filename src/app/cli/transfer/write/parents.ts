@@ -101,7 +101,7 @@ function toNeed(
     const problem = `${finding}, so onDelete would ${effect}. ${remedy('it has only expired')}`;
     return { ...need, problem, isOptional: allowsOrphans };
   }
-  const problem = `${finding}. ${remedy('it follows later')}`;
+  const problem = `${finding}. ${remedy('the record may lack it')}`;
   if (mustExist)
     return { ...need, problem, isOptional: allowsOrphans && !isUser, isDeferrable: !isUser };
   // Only a seed has all its models in one file, so that no parent can follow later.
