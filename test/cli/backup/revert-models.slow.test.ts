@@ -228,6 +228,29 @@ test('records with mustExist come back after their parents, also in a cycle and 
   expect([await read('Peer'), await read('Star')]).toEqual(saved);
 });
 
+test('deleted parents that refer to each other come back, without a moment in which a cascade could reach one', async () => {
+  await write('Folder', { ring1: {}, ring2: { parentId: 'ring1' } });
+  await write('Folder', { ring1: { parentId: 'ring2' } });
+  await write('Sheet', { ring: { parentId: 'ring2' } });
+  const readRing = () => Promise.all(['Folder', 'Sheet'].map((name) => read(name, 'ring')));
+  const saved = await readRing();
+  const file = await backUp();
+  await write('Folder', { ring1: null });
+  await until(async () => expect(await readRing()).toEqual([{}, {}]));
+  // The cascade of another folder shows that the follower has passed the revert's first write.
+  const outwaitCascades = async (send) => {
+    const response = await send();
+    await write('Folder', { later: {}, laterChild: { parentId: 'later' } });
+    await write('Folder', { later: null });
+    await until(async () => expect(await read('Folder', 'later')).toEqual({}));
+    return response;
+  };
+  const { counts } = await intercepting(/compareAndSet/, outwaitCascades, () =>
+    revert(file, '--keyspace Folder --key ring1 --with-children'),
+  );
+  expect([counts, await readRing()]).toEqual([{ restored: 3 }, saved]);
+});
+
 test('records are fitted to a model that has changed, or are reported', async () => {
   await write('Note', {
     fits: { title: 'a', body: 'b' },

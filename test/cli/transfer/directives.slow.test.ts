@@ -11,6 +11,10 @@ const sdl = `
   type Person @model @allow(to: [READ, CREATE, UPDATE], when: "has(auth.sub)") {
     id: ID!  code: Int  email: String @unique @allow(to: [READ], when: "id == auth.sub")
   }
+  type Note @model @allow(to: [READ, CREATE]) { id: ID! @generated  text: String }
+  type Like @model @allow(to: [READ, CREATE]) {
+    id: ID! @generated(from: ["by", "text"])  by: ID! @createdBy  text: String! @immutable
+  }
   type Vote @model {
     id: ID! @generated(from: ["personId", "kind"])  personId: ID! @immutable  kind: Kind! @immutable
     person: Person @belongsTo(field: "personId", mustExist: true)
@@ -31,6 +35,12 @@ test("a user's import and export neither reveal nor erase a hidden field", async
   );
   const own = await run(['import', 'Person'], { ...bob, input: 'id,email\nbob,bob@example.com\n' });
   expect(own).toMatchObject({ code: 0, err: expect.stringMatching('Cannot compare') });
+});
+
+test("a dry run refuses a user's rows whose IDs the gateway would set", async () => {
+  const options = { ...(await asUser(edge())), input: 'text\nhello\n' };
+  for (const model of ['Note', 'Like'])
+    await expect(run(['import', model, '--dry-run'], options)).rejects.toThrow('Use an API key');
 });
 
 test('a credential that cannot read the parents needs --allow-orphans', async () => {

@@ -13,6 +13,12 @@ const { load, stored, run } = useImports(`
   type Twin @model @index(name: "byTwin", fields: ["twinId"]) {
     id: ID!  name: String @unique  twinId: ID  twin: Twin @belongsTo(field: "twinId", onDelete: CASCADE)
   }
+  type Mate @model @index(name: "byMate", fields: ["mateId"]) {
+    id: ID!  mateId: ID  mate: Mate @belongsTo(field: "mateId", onDelete: CASCADE, mustExist: true)
+  }
+  type Pair @model @index(name: "byMate", fields: ["mateId"]) {
+    id: ID!  mateId: ID!  mate: Pair @belongsTo(field: "mateId", onDelete: CASCADE)
+  }
   type Peer @model { id: ID!  ${boss('Peer')} }`);
 const times = (length, make) => Array.from({ length }, (_, at) => make(at));
 const byId = (rows) => Object.fromEntries(rows.map(({ id, ...record }) => [id, record]));
@@ -122,6 +128,34 @@ test('a cycle that a cascade has deleted is imported again, and stays', async ()
   expect(await load('Twin', pairOf('a', 'a2'))).toMatchObject({ written: 2 });
   await cascade('later');
   expect(await stored('Twin')).toEqual(byId(pairOf('a', 'a2')));
+});
+
+const ring = (name) => times(3, (at) => ({ id: name + at, mateId: name + ((at + 1) % 3) }));
+
+/** Waits until a cascade has deleted a new ring, and so has passed every earlier write too. */
+async function deleteRing(model, name) {
+  await load(model, ring(name));
+  await run(['delete', model, `${name}0`]);
+  await eventually(async () => expect(await stored(model, name)).toEqual({}));
+}
+
+test.each([[[]], [['--allow-orphans']]])(
+  'a deleted cycle that fits no transaction is imported again, and stays: %j',
+  async (options) => {
+    const name = `a${options.length}`;
+    await deleteRing('Mate', name);
+    const result = await load('Mate', ring(name), ...options);
+    expect([result.written, result.kept, result.unknown]).toEqual([3, 0, undefined]);
+    await deleteRing('Mate', `later${name}`);
+    expect(await stored('Mate', name)).toEqual(byId(ring(name)));
+  },
+);
+
+test('--allow-orphans refuses rows that the import itself would delete, and warns about others', async () => {
+  await deleteRing('Pair', 'p');
+  expect(await load('Pair', ring('p'), '--allow-orphans')).toMatch(/cycle.*\nNothing was written/);
+  const { err } = await load('Pair', [{ id: 'q', mateId: 'p0' }], '--allow-orphans');
+  expect(err).toMatch('onDelete will delete this record');
 });
 
 test('the advice to resume never skips a row that was waiting', async () => {

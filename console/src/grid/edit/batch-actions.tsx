@@ -145,6 +145,9 @@ function DeleteDialog(props: BatchProps) {
       onSubmit={() => void batch.run(null)}
       onClose={props.onClose}
     >
+      {props.model.shape.isParent && (
+        <p>Through onDelete, this also deletes or detaches the records that refer to them.</p>
+      )}
       <Rows verb="Deleted" keys={props.keys} failures={batch.failures} />
     </ModalForm>
   );

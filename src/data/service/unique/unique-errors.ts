@@ -31,7 +31,7 @@ export function uniqueViolation(
         .join('.'),
     );
     const quoted = names.map((name) => phrase`"${marked('field', name)}"`);
-    const message = phrase`Another ${keyspace} already has this ${joinPhrases(quoted, ' and ')}, which must be unique${note}. Nothing was written. Use another value, or change that record first.`;
+    const message = phrase`Another ${keyspace} already has this ${joinPhrases(quoted, ' and ')}, which must be unique${note}. This record was not written. Use another value, or change that record first.`;
     const taken =
       names.length > 1 ? 'This combination is already taken.' : 'This value is already taken.';
     return new StoreError('UNIQUE_VIOLATION', message, {

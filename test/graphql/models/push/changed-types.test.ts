@@ -232,7 +232,11 @@ test('an old bound with a time of day selects the same dates', () =>
     const filters = ['lt', 'lte', 'gt', 'gte'].map(
       (name) => `items(where: { a: { ${name}: $t } })`,
     );
-    const fields = [...filters, 'itemsBy_a(b: 1, a: { from: $t })', 'itemsBy_a(b: 1, a: { to: $t })'];
+    const fields = [
+      ...filters,
+      'itemsBy_a(b: 1, a: { from: $t })',
+      'itemsBy_a(b: 1, a: { to: $t })',
+    ];
     const selections = fields.map((field, at) => `f${at}: ${field} { nodes { id } }`);
     const request = { principal: admin, variables: { t: '2027-01-05T12:00:00Z' } };
     const all = () =>

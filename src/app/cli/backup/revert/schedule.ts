@@ -1,7 +1,7 @@
 import { forEachLimited } from '../../../../base/runtime/limiter.ts';
 import type { Random } from '../../../../base/runtime/random.ts';
 import { FileError } from '../../transfer/decode.ts';
-import type { Version } from '../../transfer/import/versions.ts';
+import { isStored, storedVersions, type Version } from '../../transfer/import/versions.ts';
 import {
   idOf,
   type CheckContext,
@@ -9,9 +9,14 @@ import {
   type Need,
   type Needs,
 } from '../../transfer/write/change.ts';
+import { withoutReferences } from '../../transfer/write/parents.ts';
 import type { Write } from '../../transfer/write/send-writes.ts';
 import { inBatches, SpooledMap } from '../../transfer/write/spooled-list.ts';
-import { orderWrites, type WriteOrder } from '../../transfer/write/write-order.ts';
+import {
+  orderWrites,
+  type Group as OrderedGroup,
+  type WriteOrder,
+} from '../../transfer/write/write-order.ts';
 import { writeAll } from '../../transfer/write/writer.ts';
 import { isNoop, toRow } from './decide.ts';
 import type { Plan, PlannedChange } from './plan.ts';
@@ -29,9 +34,8 @@ export interface ScheduleOptions extends CheckContext {
 }
 
 /** One change, or those of a cycle. */
-interface Group {
+interface Group extends Partial<Omit<OrderedGroup, 'ids'>> {
   readonly changes: readonly PlannedChange[];
-  readonly isAtomic?: boolean;
 }
 
 /** The result of a change that was not written. */
@@ -72,7 +76,7 @@ export class Schedule {
     );
     for (const step of steps)
       await this.#writeStep(
-        step.values().map(({ ids, isAtomic }) => ({ changes: waiting.getAll(ids), isAtomic })),
+        step.values().map(({ ids, ...group }) => ({ ...group, changes: waiting.getAll(ids) })),
       );
     return this.#error;
   }
@@ -97,21 +101,54 @@ export class Schedule {
   async #writeStep(groups: Iterable<Group>): Promise<void> {
     for (const batch of inBatches(groups, batchSize)) {
       const setbacks = new Map<PlannedChange, Setback | undefined>();
-      const stop = (error: unknown): Setback => {
-        this.#error ??= error as Error;
-        return { result: 'unwritten' };
-      };
-      await forEachLimited(batch, maxConcurrentWrites, async ({ changes, isAtomic }) => {
-        const refusal = await this.#check(changes).catch(stop);
-        const allowsOrphans = this.#options.allowsOrphans || changes.length > 1;
-        for (const part of isAtomic ? [changes] : changes.map((change) => [change])) {
-          const setback = refusal ?? (await this.#write(part, allowsOrphans).catch(stop));
-          for (const change of part) setbacks.set(change, setback);
-        }
-      });
+      await forEachLimited(batch, maxConcurrentWrites, (group) =>
+        this.#writeGroup(group, setbacks),
+      );
       for (const { changes } of batch)
         for (const change of changes) this.#finish(change, setbacks.get(change));
     }
+  }
+
+  async #writeGroup(
+    { changes, isAtomic, cleared }: Group,
+    setbacks: Map<PlannedChange, Setback | undefined>,
+  ): Promise<void> {
+    const stop = (error: unknown): Setback => {
+      this.#error ??= error as Error;
+      return { result: 'unwritten' };
+    };
+    let refusal = await this.#check(changes).catch(stop);
+    const allowsOrphans = this.#options.allowsOrphans || changes.length > 1;
+    const draftOf = (change: PlannedChange): PlannedChange => {
+      const fields = cleared?.get(idOf(change));
+      const clear = (one: Version) => ({ ...one, json: withoutReferences(one.json, fields ?? []) });
+      return fields ? { ...change, versions: change.versions.map(clear) } : change;
+    };
+    for (const part of isAtomic ? [changes] : changes.map((change) => [change])) {
+      const setback = refusal ?? (await this.#write(part.map(draftOf), allowsOrphans).catch(stop));
+      for (const change of part) setbacks.set(change, setback);
+      // The later changes of a cycle may need this one.
+      refusal ??= setback && {
+        result: this.#isStopped() ? 'unwritten' : 'skipped',
+        reason: brokenCycle,
+      };
+    }
+    for (const change of changes.filter((one) => cleared?.has(idOf(one)) && !setbacks.get(one))) {
+      const setback = refusal ?? (await this.#complete(change, draftOf(change)).catch(stop));
+      const result = setback?.result === 'conflicts' ? 'conflicts' : 'unknown';
+      if (setback) setbacks.set(change, { result, reason: lacksReferences });
+    }
+  }
+
+  /** Writes the references that a change has left null, unless a client has changed the record since. */
+  async #complete(change: PlannedChange, draft: PlannedChange): Promise<Setback | undefined> {
+    const { targets } = this.#options;
+    const target = await targets.get(change.keyspace);
+    const state = (await targets.read(target, [change.key]))(change.key);
+    const stored = storedVersions(state);
+    if (!isStored(draft.versions, stored, target)) return { result: 'conflicts' };
+    const relinked = { ...change, action: 'relinked', stored, context: state.context } as const;
+    return this.#send([await this.#toWrite(relinked, change.versions[0], true)]);
   }
 
   #finish(change: PlannedChange, setback: Setback | undefined): void {
@@ -230,6 +267,10 @@ function childNeed(on: KeyRef): Need {
   const problem = `Deleting it would make onDelete change ${idOf(on)}, which still refers to it. Revert that record too, or delete this one yourself.`;
   return { on, problem, subject: 'onDelete' };
 }
+
+const brokenCycle = 'It is in a cycle of which another key was not written.';
+const lacksReferences =
+  'It was restored without its references to other deleted records. Revert it again.';
 
 const limitedCredential =
   'The credential is limited to some keyspaces, so it cannot check what onDelete would delete with this record. Use one without a limit.';

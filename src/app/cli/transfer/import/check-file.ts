@@ -62,10 +62,12 @@ export async function orderRows(
   const order = await orderWrites(changes, options);
   const problems = new Problems();
   for (const { line = 0, ...change } of order.needs.size > 0 ? changes : [])
-    for (const { isUnmet, isOptional, problem, subject } of order.needs.get(idOf(change)) ?? [])
+    for (const need of order.needs.get(idOf(change)) ?? []) {
+      const { isUnmet, isOptional, isAtRisk, problem, subject } = need;
       if (isUnmet && !isOptional) problems.add(new FileError(line, problem, subject));
-      else if (isUnmet && !options.allowsOrphans)
+      else if (isUnmet && (isAtRisk || !options.allowsOrphans))
         options.notices.notify('missing parents', line, problem);
+    }
   if (problems.count > 0) throw problems.toError('Nothing was written.');
   return order;
 }
@@ -154,7 +156,7 @@ function dependsOnStored(
 ): boolean {
   const { shape } = destination;
   if (!shape) return false;
-  if (hidesFields(destination)) return true;
+  if (hidesFields(destination) || (destination.isUser && shape.isGenerated)) return true;
   if (row.keptFields || row.problems || shape.fields.some(({ isImmutable }) => isImmutable))
     return true;
   return versions.some(({ json }) => findMisfit(shape, row, json));

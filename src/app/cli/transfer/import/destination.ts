@@ -32,7 +32,7 @@ export interface Destination extends ReadTarget {
   readonly merges: boolean;
   /** Set if the keyspace stores a model. */
   readonly shape: RecordShape | undefined;
-  /** Whether the model has an author, a private field or `mustExist`, and the credential is a USER's token. */
+  /** Whether the model has generated IDs, an author, a private field or `mustExist`, and the credential is a USER's token. */
   readonly isUser: boolean;
   readonly hasDefaultTtl: boolean;
   readonly maxValueBytes: number;
@@ -108,6 +108,7 @@ function dependsOnRole(shape: RecordShape | undefined): boolean {
   return (
     !!shape &&
     (!!shape.references ||
+      !!shape.isGenerated ||
       shape.fields.some(({ setTo }) => setTo === 'createdBy') ||
       hasPrivateFields(shape))
   );

@@ -22,6 +22,7 @@ import { excerpt, withOptionAdvice, type Row } from '../row.ts';
 import { withoutStrayMembers } from '../typed/stray-members.ts';
 import type { Destination } from './destination.ts';
 import { withFirstDefaults } from '../first-defaults.ts';
+import { hasFreshIds } from '../../../../data/models/protected-fields.ts';
 import { everyRow } from './problems.ts';
 import { memberName } from '../../../../data/models/aliases.ts';
 
@@ -105,6 +106,12 @@ function findRefusal(
 ): FileError | undefined {
   const { key } = row;
   const before = stored[0]?.json;
+  if (shape && isUser && before === undefined && needsGatewayId(shape, key))
+    return new FileError(
+      row.line,
+      `a user cannot import new records of ${shape.name}, because the gateway sets their IDs. Use an API key`,
+      everyRow,
+    );
   // The gateway decides for a user's new record and for a key in conflict.
   if (!shape || stored.length > 1 || (isUser && before === undefined)) return undefined;
   const value = completeRecord(shape, json, { before, sub: undefined, nowMs: 0 });
@@ -113,6 +120,11 @@ function findRefusal(
       ? checkCreation(shape, { key, value, isKeyChosen: true }, { isUser, sub: undefined })
       : checkReplacement(shape, { key, before, value });
   return error && toFileError(row, error);
+}
+
+/** A derived ID is missing if it depends on the author, whom a user cannot name. */
+function needsGatewayId(shape: RecordShape, key: string): boolean {
+  return shape.derivedFrom ? !/[\da-f]{32}$/.test(key) : hasFreshIds(shape);
 }
 
 function toFileError({ line }: Row, error: StoreError): FileError {

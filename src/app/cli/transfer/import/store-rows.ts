@@ -2,6 +2,7 @@ import { FileError } from '../decode.ts';
 import type { Row } from '../row.ts';
 import { idOf } from '../write/change.ts';
 import { SpooledMap } from '../write/spooled-list.ts';
+import { withoutReferences } from '../write/parents.ts';
 import type { Group, WriteOrder } from '../write/write-order.ts';
 import { splitIntoBatches, type Batch } from './batches.ts';
 import type { CheckedTable } from './check-file.ts';
@@ -34,6 +35,8 @@ export interface StoreOptions extends Omit<StoreContext, 'onRejected' | 'isAtomi
 
 interface OrderedBatch extends Batch<PlacedRow> {
   readonly overrides?: Partial<StoreContext>;
+  /** Set for the rows of a cycle that is written twice. See `Group.cleared`. */
+  readonly pass?: 'first' | 'second';
 }
 
 /** Stores batches concurrently, limited by a congestion window. Only the batches in flight are held in memory. */
@@ -53,10 +56,11 @@ export async function storeRows(
 
   const store = async (batch: OrderedBatch): Promise<void> => {
     const startMs = clock.monotonicMs();
-    const { counts, errors: failures } = await storeBatch(batch.rows, {
+    const { counts: own, errors: failures } = await storeBatch(batch.rows, {
       ...context,
       ...batch.overrides,
     });
+    const counts = countsOfPass(own, batch);
     errors.push(...failures);
     if (failures.length === 0) unfinished.delete(batch);
     congestion.onSuccess(clock.monotonicMs() - startMs);
@@ -84,6 +88,14 @@ export async function storeRows(
   }
   await Promise.all(unfinished.values());
   return { ...progress, error: combine(errors) };
+}
+
+/** A row that is written twice counts once, and as unknown in between. */
+function countsOfPass(counts: Counts, { pass }: OrderedBatch): Counts {
+  const { written, kept, expired, conflicts, unknown } = counts;
+  const settled = written + kept + expired + conflicts;
+  if (pass === 'first') return { ...noCounts, unknown: unknown + settled };
+  return pass ? { ...counts, written: written + kept, kept: 0, unknown: -settled } : counts;
 }
 
 /** Yields the rows that need no other as they are read, and then the others step by step. */
@@ -137,28 +149,45 @@ async function* batchesOfStep(
   needs: WriteOrder['needs'],
   rowsOf: (ids: readonly string[]) => Iterable<PlacedRow>,
 ): AsyncGenerator<Omit<OrderedBatch, 'startRow' | 'endRow'>, void, void> {
-  for (const { ids, isAtomic } of step)
-    if (isAtomic) yield { rows: [...rowsOf(ids)], waits: false, overrides: { isAtomic } };
-  for (const [isCycle, groups] of Map.groupBy(
-    step.filter(({ isAtomic }) => !isAtomic),
-    ({ ids }) => ids.length > 1,
-  )) {
+  const {
+    atomic = [],
+    single = [],
+    cycle = [],
+    twice = [],
+  } = Object.groupBy(step, ({ ids, isAtomic, cleared }) => {
+    if (isAtomic) return 'atomic';
+    if (cleared) return 'twice';
+    return ids.length > 1 ? 'cycle' : 'single';
+  });
+  const idOfRow = ({ destination: { keyspace }, key }: PlacedRow) => idOf({ keyspace, key });
+  const isOrdered = (row: PlacedRow): boolean =>
+    !needs.get(idOfRow(row))?.every(({ isDeferrable, clearable }) => isDeferrable ?? clearable);
+  const batchesOf = (
+    groups: readonly Group[],
+    { isCycle = false, map = (row: PlacedRow) => row } = {},
+  ) => {
     const ids = groups.flatMap((group) => group.ids);
-    const mustWait = ({ destination, key }: PlacedRow, previous: PlacedRow): boolean =>
-      destination !== previous.destination ||
-      (isCycle &&
-        !needs
-          .get(idOf({ keyspace: destination.keyspace, key }))
-          ?.every((need) => need.isDeferrable));
     const [first] = rowsOf(ids);
-    for await (const batch of splitIntoBatches(
-      rowsOf(ids),
-      undefined,
-      mustWait,
-      first?.destination.shape,
-    ))
-      yield { ...batch, ...(isCycle && { overrides: { allowsOrphans: true } }) };
-  }
+    const mustWait = (row: PlacedRow, previous: PlacedRow): boolean =>
+      row.destination !== previous.destination || (isCycle && isOrdered(row));
+    const rows = Iterator.from(rowsOf(ids)).map(map);
+    return splitIntoBatches(rows, undefined, mustWait, first?.destination.shape);
+  };
+  const cleared = new Map(twice.flatMap((group) => [...(group.cleared ?? [])]));
+  const clear = (row: PlacedRow): PlacedRow => {
+    const fields = cleared.get(idOfRow(row));
+    return fields
+      ? { ...row, versions: row.versions.map((json) => withoutReferences(json, fields)) }
+      : row;
+  };
+  const overrides = { allowsOrphans: true };
+  for (const { ids } of atomic)
+    yield { rows: [...rowsOf(ids)], waits: false, overrides: { isAtomic: true } };
+  yield* batchesOf(single);
+  for await (const batch of batchesOf(cycle, { isCycle: true })) yield { ...batch, overrides };
+  for await (const batch of batchesOf(twice, { isCycle: true, map: clear }))
+    yield { ...batch, overrides, pass: 'first', waits: true };
+  for await (const batch of batchesOf(twice)) yield { ...batch, pass: 'second', waits: true };
 }
 
 /** Lists the rows that the gateway refused. Other errors follow from those, or are all alike. */

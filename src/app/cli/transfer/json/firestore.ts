@@ -137,7 +137,10 @@ function fromFields(fields: string | undefined, context: Context): string {
 /** Converts a `Value` of the REST API. */
 function fromTyped(text: string, context: Context): string {
   const [[type, json] = ['', '']] = memberTexts(text);
-  if (/^(?:string|boolean|timestamp|bytes|geoPoint)Value$/.test(type)) return json;
+  if (/^(?:string|boolean|timestamp|bytes)Value$/.test(type)) return json;
+  // The JSON of protocol buffers leaves out a zero.
+  if (type === 'geoPointValue')
+    return objectText(new Map([['latitude', '0'], ['longitude', '0'], ...memberTexts(json)]));
   if (/^(?:integer|double)Value$/.test(type)) return numberAt(json, rootSource(json).span) ?? json;
   if (type === 'nullValue') return 'null';
   if (type === 'referenceValue') return context.toReference(json);

@@ -35,6 +35,10 @@ export interface Need {
   readonly isOptional?: boolean;
   /** Set if only `mustExist` requires the order, so that a cycle can be written with `allowOrphans`. */
   readonly isDeferrable?: boolean;
+  /** Set if the key is a deleted parent, whose `onDelete` would undo a change that is written first. */
+  readonly isAtRisk?: boolean;
+  /** The stored name of the reference to such a parent, if the change can be written without it at first. */
+  readonly clearable?: string | undefined;
   /** Set if the key may always be written later. */
   readonly isUnordered?: boolean;
 }

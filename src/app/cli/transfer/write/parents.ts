@@ -1,4 +1,6 @@
 /** Finds the records whose parent is missing or deleted. */
+import { memberTexts } from '../../../../base/json/source.ts';
+import { objectText } from '../../../../base/json/tree.ts';
 import { isValidKey } from '../../../../data/metadata/keyspaces/key-checks.ts';
 import { currentName } from '../../../../data/models/current-names.ts';
 import type { RecordShape, Reference } from '../../../../data/models/model.ts';
@@ -44,13 +46,15 @@ export async function* parentNeeds(
 ): Needs {
   const field = shape?.fields.find(({ name }) => name === link.field);
   const subject = field ? currentName(field) : link.field;
+  const isClearable = field !== undefined && !field.isRequired && !field.isImmutable;
   const references = Iterator.from(changes)
     .filter((change) => change.keyspace === keyspace)
     .flatMap((change) => {
       // `mustExist` accepts a reference that the record already has.
       const kept = new Set(parentsOf(shape, link, { versions: change.stored }).map(idOf));
+      const clearable = isClearable && change.versions.length === 1 ? link.field : undefined;
       return parentsOf(shape, link, change)
-        .map((on) => ({ id: idOf(change), on, mustExist: link.mustExist && !kept.has(idOf(on)) }))
+        .map((on) => ({ id: idOf(change), on, clearable, isKept: kept.has(idOf(on)) }))
         .filter(({ id, on }) => idOf(on) !== id);
     });
   if (!link.action && !link.mustExist && context.command !== 'seed') return;
@@ -60,13 +64,13 @@ export async function* parentNeeds(
         batch.map(({ on }) => on),
         context,
       );
-      for (const { id, on, mustExist } of batch) {
+      for (const { id, on, clearable, isKept } of batch) {
         const exists = written.get(idOf(on));
         const need =
           !exists &&
           toNeed(
-            { on, subject },
-            { ...link, mustExist },
+            { on, subject, clearable },
+            { ...link, mustExist: link.mustExist && !isKept },
             { isDeleted: exists === false, isUser },
             context,
           );
@@ -84,7 +88,7 @@ export async function* parentNeeds(
 }
 
 function toNeed(
-  need: Pick<Need, 'on' | 'subject'>,
+  { clearable, ...need }: Pick<Need, 'on' | 'subject' | 'clearable'>,
   { action, mustExist, isRequired }: ParentLink,
   { isDeleted, isUser }: { isDeleted: boolean; isUser: boolean },
   { command, allowsOrphans }: CheckContext,
@@ -98,8 +102,10 @@ function toNeed(
     `${remedies[command]}${command === 'seed' ? '' : `, or pass --allow-orphans if ${condition}`}.`;
   if (isDeleted && action) {
     const effect = action === 'CASCADE' ? 'delete this record' : 'clear the field';
-    const problem = `${finding}, so onDelete would ${effect}. ${remedy('it has only expired')}`;
-    return { ...need, problem, isOptional: allowsOrphans };
+    const problem = allowsOrphans
+      ? `${finding}. Unless it has only expired, onDelete will ${effect}.`
+      : `${finding}, so onDelete would ${effect}. ${remedy('it has only expired')}`;
+    return { ...need, problem, isOptional: allowsOrphans, isAtRisk: true, clearable };
   }
   const problem = `${finding}. ${remedy('the record may lack it')}`;
   if (mustExist)
@@ -140,6 +146,12 @@ export async function findWritten(
     }
   }
   return written;
+}
+
+/** Returns a record with null in these fields. */
+export function withoutReferences(json: string, fields: readonly string[]): string {
+  const nulls = fields.map((field) => [field, 'null'] as const);
+  return objectText(new Map([...memberTexts(json.trim()), ...nulls]));
 }
 
 /** Returns the records that one field of a record refers to. */

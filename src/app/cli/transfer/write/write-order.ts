@@ -19,6 +19,8 @@ export interface WriteOrder {
 export interface Group {
   readonly ids: readonly string[];
   readonly isAtomic: boolean;
+  /** The references that these changes leave null at first. They are written again once their parents are back. */
+  readonly cleared?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** The share of a transaction's limits that a change takes. */
@@ -113,25 +115,30 @@ function planCycle(
     : findObstacle(ids.flatMap((id) => sizes.get(id) ?? []));
   if (obstacle === undefined) return { ids, isAtomic: true };
   const members = new Set(ids);
-  const strictNeedsOf = (id: string): readonly Need[] =>
-    needsOf(id).filter(
-      ({ on, isOptional, isDeferrable }) => members.has(idOf(on)) && !isOptional && !isDeferrable,
-    );
+  const innerNeedsOf = (id: string) => needsOf(id).filter(({ on }) => members.has(idOf(on)));
+  // A revert keeps the children of a parent that it brings back, whereas an import finishes its cascade first.
+  const canWaive = ({ isOptional, isDeferrable, isAtRisk, clearable }: Need) =>
+    isAtRisk ? (clearable ?? (isOptional && command === 'revert')) : isOptional || isDeferrable;
+  const strictNeedsOf = (id: string) => innerNeedsOf(id).filter((need) => !canWaive(need));
   const parts = [...componentsOf(ids, (id) => strictNeedsOf(id).map(({ on }) => idOf(on)))];
   const [stuck = ''] = parts.find(({ length }) => length > 1) ?? [];
   const [need] = strictNeedsOf(stuck);
   if (need) {
-    const problem = `${formatCount(ids.length)} keys wait for each other in a cycle through "${need.subject}", and one transaction cannot write them: ${obstacle}. ${cycleRemedies[command]}.`;
-    needs.set(stuck, [{ ...need, problem, isUnmet: true }]);
+    const remedy =
+      command === 'revert' && need.isAtRisk ? 'Pass --allow-orphans' : cycleRemedies[command];
+    const problem = `${formatCount(ids.length)} keys wait for each other in a cycle through "${need.subject}", and one transaction cannot write them: ${obstacle}. ${remedy}.`;
+    needs.set(stuck, [{ ...need, problem, isUnmet: true, isOptional: false }]);
   }
-  return { ids: parts.flat(), isAtomic: false };
+  const cleared = ids
+    .map((id) => [id, innerNeedsOf(id).flatMap(({ clearable }) => clearable ?? [])] as const)
+    .filter(([, fields]) => fields.length > 0);
+  return { ids: parts.flat(), isAtomic: false, ...(cleared[0] && { cleared: new Map(cleared) }) };
 }
 
 const cycleRemedies = {
   import: 'Import them with empty or temporary values there first, and then import this file',
   seed: 'Leave out some of the references',
-  revert:
-    'Give one of them a temporary unique value, or pass --allow-orphans for a cycle of parents',
+  revert: 'Give one of them a temporary unique value',
 } as const;
 
 function findObstacle(sizes: readonly Size[]): string | undefined {
