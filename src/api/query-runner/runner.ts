@@ -173,13 +173,16 @@ async function attempt<Result>(
       const error = retries.after(outcome, run);
       if (error) throw error;
     } catch (error) {
-      const code = error instanceof StoreError && error.code;
-      if (kept && (code === 'LIMIT_EXCEEDED' || code === 'READ_TIMEOUT')) return kept;
+      if (kept && isOutOfBudget(error)) return kept;
       throw error;
     } finally {
       memory.release();
     }
   }
+}
+
+function isOutOfBudget(error: unknown): boolean {
+  return error instanceof StoreError && ['LIMIT_EXCEEDED', 'READ_TIMEOUT'].includes(error.code);
 }
 
 /** Checks every model before anything is read, so that a refusal does not depend on the data. */

@@ -1,23 +1,16 @@
-import type { Deps } from '../../../replication/coordinator/deps.ts';
 import { StoreError } from '../../../base/errors.ts';
 import type { RecordShape } from '../../models/model.ts';
 import { withTimeout } from '../../../base/runtime/deadline.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import { unlinkedReferences } from '../../metadata/keyspaces/link.ts';
-import type { Cluster } from '../../metadata/cluster/cluster.ts';
-import type { IndexBuilder } from '../../service/indexes/index-builder.ts';
-import {
-  keyspaceCacheMs,
-  rulesCacheMs,
-  type Directory,
-} from '../../metadata/keyspaces/directory.ts';
+import { keyspaceCacheMs, rulesCacheMs } from '../../metadata/keyspaces/directory.ts';
 import { toSettings, type Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { waitUntilLoaded } from '../../metadata/keyspaces/propagation.ts';
 import { fenceForModels } from '../../metadata/keyspaces/settings-fence.ts';
 import { slowWriteMs } from '../../service/write/prepared-write.ts';
 import { needsPreparation, releasesFields } from '../../metadata/keyspaces/fixed-fields.ts';
-import { waitForSuccessors } from './build-successors.ts';
+import { waitForSuccessors, type BuildDeps } from './build-successors.ts';
 import { interimTargets } from './interim-rules.ts';
 import { fencedRecord, recordAfterPush } from './model-record.ts';
 import { hasChanges, isSameJson, targetsFor, type KeyspaceTarget } from './model-state.ts';
@@ -30,11 +23,7 @@ import { unpackSchema, type PushedSchema } from './schema-records.ts';
 import { addSuccessors } from './successor-indexes.ts';
 import type { UnfinishedPush } from './unfinished-pushes.ts';
 
-export interface ApplyDeps {
-  readonly coordinator: Deps;
-  readonly cluster: Cluster;
-  readonly directory: Directory;
-  readonly indexBuilder: Pick<IndexBuilder, 'build' | 'wake'>;
+export interface ApplyDeps extends BuildDeps {
   readonly schemas: SchemaDirectory;
   /** Undefined in a store whose topology is fixed. */
   readonly partitioners: Partitioners | undefined;
@@ -115,11 +104,9 @@ async function buildSuccessors(
   targets: readonly KeyspaceTarget[],
 ): Promise<readonly KeyspaceTarget[]> {
   const startMs = deps.coordinator.clock.monotonicMs();
-  await writeAll(
-    deps,
-    lease,
-    targets.flatMap((target) => addSuccessors(target) ?? []),
-  );
+  const steps = targets.flatMap((target) => addSuccessors(target) ?? []);
+  // Another gateway can take a build over, so the replicas are asked for its progress.
+  void Promise.allSettled(await writeAll(deps, lease, steps));
   const built: KeyspaceTarget[] = [];
   for (const target of targets)
     built.push(await waitForSuccessors(deps, lease, { target, startMs }));

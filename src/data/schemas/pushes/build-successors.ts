@@ -1,11 +1,21 @@
 import { StoreError } from '../../../base/errors.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
+import type { Deps } from '../../../replication/coordinator/deps.ts';
+import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import type { Directory } from '../../metadata/keyspaces/directory.ts';
+import type { IndexBuilder } from '../../service/indexes/index-builder.ts';
 import { callReachable, readState } from '../../service/indexes/index-status.ts';
-import type { ApplyDeps } from './apply-push.ts';
 import { targetFor, type KeyspaceTarget } from './model-state.ts';
 import { keyspaceReplaced } from './push-errors.ts';
 import type { PushLease } from './push-lease.ts';
 import { successionsOf } from './successor-indexes.ts';
+
+export interface BuildDeps {
+  readonly coordinator: Deps;
+  readonly cluster: Cluster;
+  readonly directory: Directory;
+  readonly indexBuilder: Pick<IndexBuilder, 'build' | 'wake'>;
+}
 
 /** After this, the push's request ends, and a `PushFinisher` continues once the successors are built. */
 const maxWaitMs = 60_000;
@@ -14,7 +24,7 @@ const callTimeoutMs = 2_000;
 
 /** Returns the target with its keyspace as it is once its successors can serve queries. Throws if they cannot in time. */
 export async function waitForSuccessors(
-  deps: ApplyDeps,
+  deps: BuildDeps,
   lease: PushLease,
   { target, startMs }: { readonly target: KeyspaceTarget; readonly startMs: number },
 ): Promise<KeyspaceTarget> {
@@ -46,7 +56,7 @@ export async function waitForSuccessors(
  * unique successor need not have its claims, because the current index stays enforced until then.
  */
 export async function findUnbuiltSuccessor(
-  { cluster, coordinator, indexBuilder }: ApplyDeps,
+  { cluster, coordinator, indexBuilder }: BuildDeps,
   target: KeyspaceTarget,
 ): Promise<string | undefined> {
   const keyspace = target.existing;

@@ -44,9 +44,7 @@ export async function* parentNeeds(
   link: ParentLink,
   context: CheckContext,
 ): Needs {
-  const field = shape?.fields.find(({ name }) => name === link.field);
-  const subject = field ? currentName(field) : link.field;
-  const isClearable = field !== undefined && !field.isRequired && !field.isImmutable;
+  const { subject, isClearable } = describeField(shape, link);
   const references = Iterator.from(changes)
     .filter((change) => change.keyspace === keyspace)
     .flatMap((change) => {
@@ -85,6 +83,12 @@ export async function* parentNeeds(
       { cause: error },
     );
   }
+}
+
+function describeField(shape: RecordShape | undefined, link: Reference) {
+  const field = shape?.fields.find(({ name }) => name === link.field);
+  if (!field) return { subject: link.field, isClearable: false };
+  return { subject: currentName(field), isClearable: !field.isRequired && !field.isImmutable };
 }
 
 function toNeed(
