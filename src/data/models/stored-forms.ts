@@ -9,7 +9,7 @@ import { memoize } from '../../base/runtime/memoize.ts';
 import { namedTypeOf } from './field-types.ts';
 import type { Field, FieldType, RecordShape, ScalarName } from './model.ts';
 
-/** The scalars that can take over each other's values, and how each spells them. */
+/** The scalars that can take over each other's values, and the form that each gives them. */
 export const spellings: Readonly<Partial<Record<ScalarName, Conversion>>> = {
   Int: 'number',
   Float: 'number',
@@ -27,7 +27,7 @@ export const opposites = {
   date: 'time',
 } as const;
 
-/** Returns the conversion to a type's values from those of its former types, if any spells them differently. */
+/** Returns the conversion to a type's values from those of its former types, if any has another form. */
 export function conversionOf(type: FieldType): Conversion | undefined {
   const named = namedTypeOf(type);
   if (named.kind !== 'scalar' || !named.formerTypes) return undefined;

@@ -1,6 +1,6 @@
 /**
  * A record that lacks a field reads as that field's first default. Another tenant knows only the current one, so an
- * export spells the first one out.
+ * export includes the first one.
  */
 import { elementTexts, memberTexts } from '../../../base/json/source.ts';
 import { objectText } from '../../../base/json/tree.ts';
