@@ -38,7 +38,7 @@ describe('the entry point', () => {
   test('has every benchmark that the manual names', () => {
     const commands = globSync(['*.md', 'docs/**/*.md']).flatMap(
       (path) =>
-        readFileSync(path, 'utf8').match(/(?<=npm run (?:--silent )?bench -- )[a-z]\w*/g) ?? [],
+        readFileSync(path, 'utf8').match(/(?<=npm run (?:--silent )?bench -- )[a-z][\w-]*/g) ?? [],
     );
     expect(commands).toContain('overload');
     expect(commands.filter((name) => !(name in benchmarks))).toEqual([]);

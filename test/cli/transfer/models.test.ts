@@ -173,7 +173,9 @@ describe.each(kinds)('a model with $kind', ({ name, generated }) => {
   });
 
   test('a user imports only what they could create', async () => {
-    expect(await load('ada', name, [{ key: 'own', value: post }])).toMatch(/^Line 1: .*FORBIDDEN/);
+    expect(await load('ada', name, [{ key: 'own', value: post }])).toMatch(
+      generated ? /^Line 1: .*@generated.*\nNothing was written/ : /^Line 1: .*FORBIDDEN/,
+    );
     expect(await load('ada', name, [{ key: 'own', value: { title: 'a' } }])).toEqual(
       generated
         ? expect.stringMatching(/^Line 1: .*@generated/)

@@ -156,7 +156,7 @@ describe('a unique field', () => {
       await here.push(handle(''));
       await here.put('Handle', 'a', { name: 'Ada' });
       for (const { assembled } of [here, there]) assembled.indexBuilder.stop();
-      await here.push(handle());
+      expect((await failure(here.push(handle()))).code).toBe('INDEX_BUILDING');
       const duplicate = () => outcomeOf(here.put('Handle', 'c', { name: 'Ada' }));
       expect(await duplicate()).toBe('UNIQUE_VIOLATION');
       await here.put('Handle', 'b', { name: 'ADA' });
@@ -165,7 +165,8 @@ describe('a unique field', () => {
       next.schemas.startFinishing();
       await world.sleep(30_000);
       const { indexes } = await here.keyspace('Handle');
-      expect(indexes.at(-1)).toMatchObject({ name: 'byName', failure: {} });
+      expect(indexes).toMatchObject([{ name: 'byName', isReady: true }]);
+      expect((await next.schemas.reload('t')).version).toBe(1);
       expect(await duplicate()).toBe('UNIQUE_VIOLATION');
 
       await here.put('Handle', 'b', { name: 'Bob' });
@@ -174,6 +175,7 @@ describe('a unique field', () => {
       expect((await here.keyspace('Handle')).indexes).toMatchObject([
         { name: 'byName', isReady: true },
       ]);
+      expect(await outcomeOf(here.put('Handle', 'c', { name: 'ADA' }))).toBe('UNIQUE_VIOLATION');
       expect(await openSchemas(next.assembled).unfinished.list()).toEqual([]);
     }));
 });

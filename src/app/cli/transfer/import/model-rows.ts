@@ -109,7 +109,7 @@ function findRefusal(
   if (shape && isUser && before === undefined && needsGatewayId(shape, key))
     return new FileError(
       row.line,
-      `a user cannot import new records of ${shape.name}, because the gateway sets their IDs. Use an API key`,
+      `a user cannot import new records of ${shape.name}, because their IDs are @generated. Use an API key`,
       everyRow,
     );
   // The gateway decides for a user's new record and for a key in conflict.
