@@ -85,13 +85,12 @@ test('import names the row that violates a unique index, and succeeds once it is
   await run('index create members byEmail /email --unique');
   await run('put members ada {"email":"a"}');
   const file = save('members.csv', 'id,email\nbob,b\neve,a\n');
-  await expect(run(`import members ${file} --key id`)).rejects.toThrow(
-    /^Line 3: key "eve" has the same value as key "ada" in unique index "byEmail".* Other rows may/,
-  );
+  const refusal =
+    /^Line 3: "\/email" must be unique, but the stored key "ada" has .*"byEmail".*\nNothing was written/;
+  await expect(run(`import members ${file} --key id`)).rejects.toThrow(refusal);
   await run('keyspace update members --strict-context');
-  await expect(run(`import members ${file} --key id`)).rejects.toThrow(
-    /^Line 3: key "eve" has the same value as another key.* Other rows may/,
-  );
+  await expect(run(`import members ${file} --key id`)).rejects.toThrow(refusal);
+  expect(await keysOf('range members --json')).toBe('ada');
   save('members.csv', 'id,email\nbob,b\neve,e\n');
   await run(`import members ${file} --key id`);
   expect(await keysOf('range members --json')).toBe('ada bob eve');
