@@ -4,7 +4,7 @@ import { runAt } from '../../support/command.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
 import { openOverMemory } from '../../support/over-memory.ts';
 import { putUnclaimed } from '../../service/indexes/unique-support.ts';
-import { faults, refuse, startLossyGateway } from '../lossy-gateway.ts';
+import { after, faults, refuse, startLossyGateway } from '../lossy-gateway.ts';
 import { temporaryFiles } from '../rules/files.ts';
 
 const { save } = temporaryFiles();
@@ -95,6 +95,22 @@ test('import names the row that violates a unique index, and succeeds once it is
   await run(`import members ${file} --key id`);
   expect(await keysOf('range members --json')).toBe('ada bob eve');
 });
+
+test.each([
+  ['raced', '', 'key "ada"'],
+  ['racedStrictly', ' --strict-context', 'another key'],
+])(
+  'import into %s names the row whose value is taken after the check',
+  async (name, flag, other) => {
+    await run(`keyspace create ${name} --minimum-write-level LINEARIZABLE${flag}`);
+    await run(`index create ${name} byEmail /email --unique`);
+    proxy.intercept(after(() => runAt(edge, ['put', name, 'ada', '{"email":"a"}'])));
+    const file = save('raced.csv', 'id,email\neve,a\n');
+    await expect(run(`import ${name} ${file} --key id`)).rejects.toThrow(
+      new RegExp(`^Line 2: key "eve" has the same value as ${other} in .* Other rows may`),
+    );
+  },
+);
 
 test('skipped lists the keys by reason, as printable text', async () => {
   expect(await output('index skipped tasks byWho')).toMatch(
