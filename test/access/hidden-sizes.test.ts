@@ -127,7 +127,7 @@ test('it counts for an API key, which reads it, and toward the memory of every r
 
 test("a page's removed fields take at most half of a workspace, until the request ends", () => {
   const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: 100_000 });
-  const memory = new LookupMemory(() => budget.openWorkspace(), user('ada'));
+  const memory = new LookupMemory(() => budget.openWorkspace(), { caller: user('ada') });
   expect(ids.filter(() => memory.holdHidden(40_000))).toHaveLength(3);
   expect(budget.bytes).toBe(15_000);
   memory.release();

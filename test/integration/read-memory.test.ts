@@ -109,3 +109,18 @@ test('a request that discards its values pays for one batch at a time', async ()
   await must(withValues, { keys: keys.slice(0, 38) });
   await isIdle();
 });
+
+test('fields that fit only one at a time are too large together, and not worth a retry', async () => {
+  const keys = JSON.stringify(times(20, (n) => `k${n}`));
+  const field = (n) => `f${n}: getMany(keyspace: "large", keys: ${keys}) { entries { key } }`;
+  const read = (count) =>
+    send(edge, `{ ${times(count, field).join(' ')} }`, {
+      headers: { 'cache-control': 'no-cache' },
+    });
+  expect((await read(1)).errors).toBeUndefined();
+  await isIdle();
+  const { errors } = await read(8);
+  expect(errors[0].extensions).toMatchObject({ code: 'LIMIT_EXCEEDED', retryable: false });
+  expect(errors[0].message).toMatch(/separate requests/);
+  await isIdle();
+});

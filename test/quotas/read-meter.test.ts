@@ -1,5 +1,7 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { defaultBudgetLimits, GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
+import { lacksRoom } from '../../src/data/service/footprint.ts';
+import { redactError } from '../../src/security/access/redact.ts';
 import { withReadMeter } from '../../src/security/quotas/metered-reads.ts';
 import { discardReads, readMeterOf } from '../../src/replication/replica/read-meter.ts';
 
@@ -14,7 +16,7 @@ test.each([
   ['more copies than the gateway has room for', Array(9).fill('a'), 'OVERLOADED'],
 ])('only what a request keeps counts toward its limit: %s', async (_, responses, code) => {
   const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
-  const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
+  const admission = { budget, holderOf: () => ({ heldBytes: 0, spareBytes: 0 }) };
   const call = { caller: { tenant: 't' }, options: {} };
   await withReadMeter(admission, call, async () => {
     const meter = readMeterOf('t');
@@ -35,7 +37,7 @@ test.each([
   ['one key of half the limit', 1, 1.5 * megabyte, undefined],
 ])('a request that changes %s pays for rewriting them', async (_, keys, bytes, code) => {
   const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
-  const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
+  const admission = { budget, holderOf: () => ({ heldBytes: 0, spareBytes: 0 }) };
   await withReadMeter(admission, { caller: { tenant: 't' }, options: {} }, async () => {
     const meter = readMeterOf('t');
     for (let round = 0; round < 2; round++)
@@ -53,7 +55,7 @@ async function metered(request, isHeapFull?) {
     undefined,
     isHeapFull,
   );
-  const admission = { budget, holderOf: () => ({ heldBytes: 0 }) };
+  const admission = { budget, holderOf: () => ({ heldBytes: 0, spareBytes: 0 }) };
   const call = { caller: { tenant: 't' }, options: {} };
   const result = await withReadMeter(admission, call, async () =>
     request(readMeterOf('t'), budget),
@@ -108,4 +110,82 @@ test('a full heap refuses a large request, and serves a small one', async () => 
       )
     ).result;
   expect([await codeFor(60_000), await codeFor(megabyte)]).toEqual([undefined, 'OVERLOADED']);
+});
+
+const holders = {
+  tenant: () => ({ heldBytes: 0, spareBytes: 0 }),
+  user: () => ({ heldBytes: 0, spareBytes: 0, parent: holders.tenant() }),
+};
+
+/** Returns one operation on a budget of 1 MB, of which other operations hold `othersBytes`. */
+function operationOf(payer, othersBytes = 0) {
+  const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
+  budget.reserve().force(othersBytes);
+  const holder = holders[payer]();
+  const reservation = budget.reserve(holder);
+  const call = { caller: { tenant: 't' }, footprint: reservation.footprint };
+  return {
+    budget,
+    holder,
+    response: budget.createResponseMeter(reservation),
+    read: (request) =>
+      withReadMeter({ budget, holderOf: () => holder }, call, async () =>
+        request(readMeterOf('t')),
+      ),
+  };
+}
+
+/** Lets the response grow until it is refused. */
+function refusalOf({ response }) {
+  for (let bytes = 0; ; bytes += 10_000)
+    try {
+      response.add(10_000);
+    } catch ({ code }) {
+      return { code, bytes };
+    }
+}
+
+describe.each(Object.keys(holders))('an operation of a %s', (payer) => {
+  test.each([
+    ['a copy from another replica', (meter) => meter.take('a', 1.6 * megabyte)],
+    ['a late response', (meter) => meter.take('b', 1.6 * megabyte, meter.batch - 1)],
+  ])('has the same limit while %s arrives', async (_, arrive) => {
+    const operation = operationOf(payer);
+    await operation.read((meter) => {
+      meter.take('a', 1.6 * megabyte);
+      const copyBytes = arrive(meter);
+      expect(refusalOf(operation)).toEqual(refusalOf(operationOf(payer)));
+      meter.free(copyBytes);
+    });
+    expect(operation.holder.spareBytes).toBe(0);
+  });
+
+  test('has the same limit while a response to an earlier request arrives', async () => {
+    const operation = operationOf(payer);
+    const ended = await operation.read((meter) => meter);
+    const copyBytes = ended.take('a', 1.6 * megabyte);
+    expect(operation.budget.bytes).toBeGreaterThan(0);
+    expect(refusalOf(operation)).toEqual(refusalOf(operationOf(payer)));
+    ended.free(copyBytes);
+  });
+
+  test.each([
+    [0, 'LIMIT_EXCEEDED'],
+    [300_000, 'OVERLOADED'],
+  ])('whose fields do not fit together beside %d bytes gets %s', async (othersBytes, code) => {
+    const { read, budget } = operationOf(payer, othersBytes);
+    const { promise: allHaveRead, resolve } = Promise.withResolvers();
+    const fields = [...'abcdefgh'].map((key) =>
+      read(async (meter) => {
+        meter.take(key, megabyte);
+        await allHaveRead;
+        // A read of several pages repeats such a page alone, also for a user.
+        expect(lacksRoom(redactError(meter.refusal, String))).toBe(meter.refusal !== undefined);
+        return meter.refusal?.code;
+      }),
+    );
+    resolve();
+    expect(new Set(await Promise.all(fields))).toEqual(new Set([undefined, code]));
+    expect(budget.bytes).toBe(othersBytes);
+  });
 });

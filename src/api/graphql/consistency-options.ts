@@ -39,6 +39,7 @@ export function resolveCall(
     isAbandoned: progress.isAbandoned,
     horizon: progress.horizon,
     responseSize: context.responseSize,
+    footprint: context.reservation.footprint,
     ...(side === 'read' && cachePolicyOf(preferences)),
   };
 }

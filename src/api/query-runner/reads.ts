@@ -1,10 +1,11 @@
+import { lacksRoom } from '../../data/service/footprint.ts';
 import { combineReceipts } from '../../replication/coordinator/receipt.ts';
 import { StoreError } from '../../base/errors.ts';
 import type { Model } from '../../data/models/model.ts';
 import type { KeyBounds } from '../../replication/placement/key-bounds.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import { forEachWithRoom } from '../../base/runtime/limiter.ts';
-import { isOverloaded, minConcurrentPages } from '../../data/service/read/find.ts';
+import { minConcurrentPages } from '../../data/service/read/find.ts';
 import type { IndexQuery, PageArguments } from '../../data/service/indexes/index-api.ts';
 import type { CountArguments, Counted } from '../../data/service/count/count-api.ts';
 import { withTimeLeft } from '../../data/service/call.ts';
@@ -258,7 +259,7 @@ export class QueryReads {
       batches.set(read, result);
       if (result) results.push(result);
     };
-    await forEachWithRoom(reads, Math.min(reads.length, minConcurrentPages), run, isOverloaded);
+    await forEachWithRoom(reads, Math.min(reads.length, minConcurrentPages), run, lacksRoom);
     const [first, second] = results;
     if (!first) {
       // If the rules deny the whole model, a partition must fail as it would through an index.

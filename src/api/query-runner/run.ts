@@ -1,3 +1,4 @@
+import type { Footprint } from '../../data/service/footprint.ts';
 import type { Model, ModelIndex } from '../../data/models/model.ts';
 import type { Workspace } from '../../security/quotas/gateway-budget.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
@@ -20,7 +21,7 @@ export interface QueryRunnerDeps extends ReadDeps {
   /** Set if results have a digest. */
   readonly digestOf?: ((entry: Entry) => number) | undefined;
   /** Returns the memory for one field, which is charged to the caller. */
-  readonly openWorkspace: () => Workspace;
+  readonly openWorkspace: (footprint: Footprint | undefined) => Workspace;
   /** Charges the caller's quotas for records that were examined. */
   readonly charge?: (cost: number) => void;
 }

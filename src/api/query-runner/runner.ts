@@ -145,7 +145,7 @@ async function attempt<Result>(
     contender?.checkIndexes((index) => retries.allows(model, index));
     const stored = await catalogs.of(model);
     const indexes = usable(model, stored);
-    const memory = deps.openWorkspace();
+    const memory = deps.openWorkspace(call.footprint);
     const execution = new Execution({
       models,
       clock: deps.clock,

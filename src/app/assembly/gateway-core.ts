@@ -150,7 +150,7 @@ function openComponents(
     assembled,
     store: quotas.services.store,
     unlimitedStore: quotas.unlimitedStore,
-    openWorkspace: (caller) => admission.budget.openWorkspace(admission.holderOf(caller)),
+    openWorkspace: (caller, footprint) => admission.openWorkspace(caller, footprint),
     explainsDenials: mode === 'dev',
   });
   const outages = logOutages(() => assembled.cluster.members, { clock, log });

@@ -1,3 +1,4 @@
+import type { Footprint } from './footprint.ts';
 import type { Cell, Sibling } from '../../replication/causality/cell.ts';
 import type { Receipt, ReplicaOutcome } from '../../replication/coordinator/receipt.ts';
 import type { Resolution } from '../../replication/coordinator/unknown-outcome/resolve.ts';
@@ -75,6 +76,8 @@ export interface OperationScope {
   readonly isAbandoned?: (() => boolean) | undefined;
   /** Counts the values that are read toward the operation's response size limit. */
   readonly responseSize?: ResponseSizeMeter | undefined;
+  /** The memory that the request uses counts toward this. */
+  readonly footprint?: Footprint | undefined;
   /** Set for the fields of a query, which then share their polls. */
   readonly horizon?: ReadHorizon | undefined;
   /** Set for a client's own reads. The keyspace's default bound then applies, unless a level, count or bound is given. */

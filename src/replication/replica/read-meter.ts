@@ -6,8 +6,8 @@ export interface ReadMemory {
   readonly maxBytes: number;
   /** Throws LIMIT_EXCEEDED if a request that must keep this much could not run even on an idle gateway. */
   checkLimit(bytes: number): void;
-  /** Takes more memory, or returns some if `bytes` is negative. Throws OVERLOADED. */
-  resize(bytes: number): void;
+  /** Sets what the request needs, and what it holds besides. More of either can throw LIMIT_EXCEEDED or OVERLOADED. */
+  hold(neededBytes: number, spareBytes: number): void;
 }
 
 /** A request for a few small values costs no bookkeeping, and is never refused. */
@@ -41,7 +41,7 @@ export function discardReads(): void {
 /**
  * Charges the cells that replicas send for one request, as they arrive.
  *
- * Copies from other replicas and late responses use the gateway's budget, but do not count toward the request's own
+ * Copies from other replicas and late responses are spare: they use the gateway's budget, but count toward no request's
  * limit. Their number depends on timing, and LIMIT_EXCEEDED means that no retry can help.
  */
 export class ReadMeter {
@@ -150,36 +150,42 @@ export class ReadMeter {
   }
 
   free(bytes: number): void {
-    const charged = Math.min(bytes, this.#bytes - freeBytes);
-    if (charged > 0) this.#memory?.resize(-charged);
     this.#bytes -= bytes;
+    this.#hold(this.#bytes, this.#neededBytes);
   }
 
   discard(): void {
-    for (const bytes of this.#kept?.values() ?? []) this.free(bytes);
+    if (this.#kept) {
+      this.#neededBytes = 0;
+      this.free(this.#kept.values().reduce((sum, bytes) => sum + bytes, 0));
+    }
     this.#kept = undefined;
     this.#prepaid = undefined;
-    this.#neededBytes = 0;
     this.#batch += 1;
   }
 
   #grow(bytes: number, needed: number): boolean {
-    const unpaid = Math.min(bytes, this.#bytes + bytes - freeBytes);
     try {
-      if (unpaid > 0) {
+      if (bytes > 0 && this.#bytes + bytes > freeBytes) {
         this.#memory ??= this.#open();
         if (needed > 0 && !this.#hasEnded)
           this.#memory.checkLimit(Math.max(0, this.#neededBytes + needed - freeBytes));
-        this.#memory.resize(unpaid);
+        this.#hold(this.#bytes + bytes, this.#neededBytes + needed);
       }
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       this.#refusal ??= error;
+      this.free(0);
       return false;
     }
     this.#bytes += bytes;
     this.#neededBytes += needed;
     return true;
+  }
+
+  #hold(bytes: number, neededBytes: number): void {
+    const needed = Math.max(0, neededBytes - freeBytes);
+    this.#memory?.hold(needed, Math.max(0, bytes - freeBytes) - needed);
   }
 }
 

@@ -1,3 +1,4 @@
+import { FootprintLimitError } from '../../data/service/footprint.ts';
 import { emptyCell } from '../../replication/causality/cell.ts';
 import { StoreError, withoutStack } from '../../base/errors.ts';
 import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
@@ -67,7 +68,7 @@ export function redactError(
   issueWriteId: (writeId: string) => string,
   existingKey?: string,
 ): unknown {
-  if (!(error instanceof StoreError)) return error;
+  if (!(error instanceof StoreError) || error instanceof FootprintLimitError) return error;
   const { code, details } = error;
   const kept = Object.entries(details).filter(([name]) => publicDetails.has(name));
   const { writeId } = details;

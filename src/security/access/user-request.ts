@@ -100,7 +100,7 @@ export class UserRequest implements Requester {
   }
 
   loadLookups(refusesStale = this.#options.refusesStale): Promise<void> {
-    const memory = this.#options.memory ?? new LookupMemory(this.deps.openWorkspace, this.caller);
+    const memory = this.#options.memory ?? new LookupMemory(this.deps.openWorkspace, this);
     const loading = this.lookups.load({ refusesStale, horizon: this.#horizon, memory });
     const release = (): void => memory.release();
     if (!this.#options.memory) loading.then(release, release);

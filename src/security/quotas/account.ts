@@ -50,6 +50,7 @@ export class Account {
   lastUsedMs: number;
   /** Bytes that the tenant's requests hold in the `GatewayBudget`. */
   heldBytes = 0;
+  spareBytes = 0;
   readonly queue = new TenantQueue();
 
   constructor(tenant: string, snapshot: { readonly nowMs: number; readonly gateways: number }) {
@@ -191,7 +192,7 @@ export class Account {
   isIdle(nowMs: number): boolean {
     const hasNothingOpen = countNames.every((name) => this.counts[name].open === 0);
     const isFull = rateNames.every((name) => this.#rates[name]?.isBucketFull(nowMs) ?? true);
-    return this.heldBytes === 0 && hasNothingOpen && isFull;
+    return this.heldBytes + this.spareBytes === 0 && hasNothingOpen && isFull;
   }
 
   #peerDemandFor(name: RateName): PeerDemand {

@@ -1,3 +1,4 @@
+import type { Footprint } from '../../data/service/footprint.ts';
 import type { StoreError } from '../../base/errors.ts';
 import type { TimeoutRules } from '../../data/service/request/request-plan.ts';
 import type { Caller } from '../../data/service/store.ts';
@@ -15,6 +16,7 @@ import {
   overloadedError,
   type ByteHolder,
   type Reservation,
+  type Workspace,
 } from './gateway-budget.ts';
 import type { UserAccount } from './user-account.ts';
 import { UserAccounts, type UserAccountsOptions } from './user-accounts.ts';
@@ -85,6 +87,10 @@ export class Admission {
   holderOf(caller: Caller): ByteHolder {
     const account = this.of(caller.tenant);
     return this.#userOf(caller, account) ?? account;
+  }
+
+  openWorkspace(caller: Caller, footprint: Footprint | undefined): Workspace {
+    return this.budget.openWorkspace(this.holderOf(caller), footprint);
   }
 
   /** See `Account.admit`. */

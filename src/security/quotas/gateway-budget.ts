@@ -1,3 +1,4 @@
+import { FootprintLimitError, type Footprint } from '../../data/service/footprint.ts';
 import type { Caller, ResponseSizeMeter } from '../../data/service/store.ts';
 import { transactionLimits } from '../../data/service/transactions/transaction-api.ts';
 import { StoreError, withoutStack } from '../../base/errors.ts';
@@ -61,7 +62,7 @@ const operatorReserve = { share: 1 / 8, minBytes: 65_536 } as const;
 const maxShareRatio = 7;
 /** The part of the budget that one `Workspace` may use. It is less than a user's half, to leave room for the request. */
 const workspaceShare = 3 / 8;
-/** A response that is refused with this much of its share is too large, because any small request is in its way. */
+/** An operation that is refused with this much of its share is too large, because any small request is in its way. */
 const nearlyWholeShare = 15 / 16;
 /** A request that holds less is served even while the heap is nearly full. */
 const smallRequestBytes = 8_192;
@@ -72,6 +73,8 @@ const retryAfterMs = 1_000;
 /** The tenant, user or pool of anonymous callers that bytes are charged to. */
 export interface ByteHolder {
   heldBytes: number;
+  /** Held in addition to `heldBytes`. See `GatewayBudget.holdSpare`. */
+  spareBytes: number;
   /** Set for a user: the tenant, which is charged too. */
   readonly parent?: ByteHolder;
 }
@@ -81,7 +84,7 @@ export interface ByteHolder {
  * immediately, before it uses memory. Of the operations in flight, `queue` decides which run and which wait.
  *
  * Invariant: at most `operations` are in flight, and held bytes exceed `bytes` by less than one chunk (plus the
- * operator reserve, and what `Reservation.force` has added).
+ * operator reserve, what `Reservation.force` has added, and spare bytes that fitted when they arrived).
  * Invariant: a tenant holds at most `maxShareRatio` times the free budget, so some is always left (Choudhury and Hahne,
  * "Dynamic queue length thresholds", 1998). A user holds at most as much as is free, so at most half of the total.
  */
@@ -89,11 +92,12 @@ export class GatewayBudget {
   readonly #limits: BudgetLimits;
   #operations = 0;
   #bytes = 0;
+  #spareBytes = 0;
   /** The part of `limits.bytes` that requests can use. See `lend`. */
   #capacity: number;
   /** Number of requests rejected, by exhausted limit. */
   readonly shed = { operations: 0, bytes: 0 };
-  readonly #anonymous: ByteHolder = { heldBytes: 0 };
+  readonly #anonymous: ByteHolder = { heldBytes: 0, spareBytes: 0 };
   readonly queue: WorkQueue;
   readonly #isHeapFull: () => boolean;
   #bytesSinceHeapCheck = 0;
@@ -113,7 +117,7 @@ export class GatewayBudget {
     return this.#operations;
   }
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes + this.#spareBytes;
   }
 
   /** Throws OVERLOADED if the tenant or the user may not start another operation. */
@@ -126,9 +130,7 @@ export class GatewayBudget {
 
   /** Throws OVERLOADED if the byte budget is exceeded. Keeps operators from using their reserve for data requests. */
   checkWithinBudget(): void {
-    if (this.#bytes <= this.#capacity) return;
-    this.shed.bytes += 1;
-    throw overloadedError();
+    if (this.#bytes > this.#capacity) throw this.#shedBytes();
   }
 
   enter(): void {
@@ -138,9 +140,12 @@ export class GatewayBudget {
     this.#operations -= 1;
   }
 
-  /** Creates a reservation for one request. With `isOperator`, it may use the operator reserve. */
-  reserve(holder: ByteHolder = this.#anonymous, isOperator = false): Reservation {
-    return new Reservation(this, holder, isOperator);
+  /**
+   * Creates a reservation for one request, or for a part of the operation that has `footprint`. With `isOperator`, it
+   * may use the operator reserve.
+   */
+  reserve(holder = this.#anonymous, isOperator = false, footprint?: Footprint): Reservation {
+    return new Reservation(this, holder, isOperator, footprint ?? { bytes: 0 });
   }
 
   createResponseMeter(reservation: Reservation, role?: Caller['role']): ResponseMeter {
@@ -163,19 +168,44 @@ export class GatewayBudget {
     this.#capacity = Math.max(bytes / 4, bytes - Math.ceil(heapBytes / memoryPerByte));
   }
 
-  openWorkspace(holder?: ByteHolder, maxBytes = this.maxWorkBytes * memoryPerByte): Workspace {
-    return new Workspace(this.reserve(holder), maxBytes);
+  openWorkspace(
+    holder?: ByteHolder,
+    footprint?: Footprint,
+    maxBytes = this.maxWorkBytes * memoryPerByte,
+  ): Workspace {
+    return new Workspace(this.reserve(holder, false, footprint), maxBytes);
+  }
+
+  /**
+   * Takes or returns spare bytes: those of a replica's response that no request keeps, such as a hedge's copy. They
+   * last for one statement and depend on timing. So they need room beside all other bytes, but others need no room
+   * beside them, up to `maxWorkBytes`. Throws OVERLOADED.
+   */
+  holdSpare(holder: ByteHolder, bytes: number): void {
+    const { parent } = holder;
+    if (bytes > 0) {
+      const withSpare = ({ heldBytes, spareBytes }: ByteHolder): number => heldBytes + spareBytes;
+      const remaining = this.#capacity - this.bytes - bytes;
+      if (!fits(holder, { remaining, adding: bytes, bytesOf: withSpare })) throw this.#shedBytes();
+      this.checkHeap(bytes);
+    }
+    this.#spareBytes += bytes;
+    holder.spareBytes += bytes;
+    if (parent) parent.spareBytes += bytes;
   }
 
   /** Throws OVERLOADED if the holder may not take more bytes. Pass `adding` for a piece that can be large. */
-  checkBytes({ heldBytes, parent }: ByteHolder, isOperator = false, adding = 0): void {
-    const remaining = this.#capacity - this.#bytes - adding;
-    const [tenantBytes, userBytes] = parent ? [parent.heldBytes, heldBytes] : [heldBytes, 0];
-    const fits = userBytes + (parent ? adding : 0) < remaining;
-    if (fits && tenantBytes + adding < maxShareRatio * remaining) return;
+  checkBytes(holder: ByteHolder, isOperator = false, adding = 0): void {
+    const excess = Math.max(0, this.#spareBytes - this.maxWorkBytes);
+    const remaining = this.#capacity - this.#bytes - excess - adding;
+    if (fits(holder, { remaining, adding, bytesOf: heldBytesOf })) return;
     if (isOperator && remaining + this.#reserveBytes > 0) return;
+    throw this.#shedBytes();
+  }
+
+  #shedBytes(): StoreError {
     this.shed.bytes += 1;
-    throw overloadedError();
+    return overloadedError();
   }
 
   /**
@@ -185,9 +215,8 @@ export class GatewayBudget {
   checkHeap(adding: number): void {
     this.#bytesSinceHeapCheck += adding;
     if (this.#bytesSinceHeapCheck < this.#limits.bytes * heapCheckShare) return;
-    if (!this.#isHeapFull()) return void (this.#bytesSinceHeapCheck = 0);
-    this.shed.bytes += 1;
-    throw overloadedError();
+    if (this.#isHeapFull()) throw this.#shedBytes();
+    this.#bytesSinceHeapCheck = 0;
   }
 
   /** Returns the size from which `checkBytes` refuses the holder even on an idle gateway. */
@@ -208,8 +237,25 @@ export class GatewayBudget {
   }
 }
 
-/** The bytes held by one request, from arrival until it completes. */
+const heldBytesOf = ({ heldBytes }: ByteHolder): number => heldBytes;
+
+/** Reports whether the holder stays within its share. `remaining` is what would be free after `adding`. */
+function fits(
+  holder: ByteHolder,
+  {
+    remaining,
+    adding,
+    bytesOf,
+  }: { remaining: number; adding: number; bytesOf: typeof heldBytesOf },
+): boolean {
+  const { parent } = holder;
+  if (parent && bytesOf(holder) + adding >= remaining) return false;
+  return bytesOf(parent ?? holder) + adding < maxShareRatio * remaining;
+}
+
+/** The bytes held by one request, from arrival until it completes, or by one part of its work. */
 export class Reservation {
+  readonly footprint: Footprint;
   readonly #budget: GatewayBudget;
   readonly #holder: ByteHolder;
   readonly #isOperator: boolean;
@@ -217,7 +263,13 @@ export class Reservation {
   #isReleased = false;
   #retainers = 0;
 
-  constructor(budget: GatewayBudget, holder: ByteHolder, isOperator: boolean) {
+  constructor(
+    budget: GatewayBudget,
+    holder: ByteHolder,
+    isOperator: boolean,
+    footprint: Footprint,
+  ) {
+    this.footprint = footprint;
     this.#budget = budget;
     this.#holder = holder;
     this.#isOperator = isOperator;
@@ -239,20 +291,24 @@ export class Reservation {
   }
 
   /**
-   * Reserves more bytes, or throws OVERLOADED and reserves nothing. Also throws after `release`, because nothing would
-   * free those bytes.
+   * Reserves more bytes, or throws and reserves nothing: LIMIT_EXCEEDED if the operation is in its own way, and
+   * otherwise OVERLOADED. Also throws after `release`, because nothing would free those bytes.
    */
-  grow(bytes: number): void {
+  grow(bytes: number, mustFit = 0): void {
     if (this.#isReleased && this.#retainers === 0) throw overloadedError();
-    this.#budget.checkBytes(this.#holder, this.#isOperator);
+    try {
+      this.#budget.checkBytes(this.#holder, this.#isOperator, mustFit);
+    } catch (error) {
+      const limit = Math.floor(nearlyWholeShare * this.maxBytes);
+      throw this.footprint.bytes + mustFit >= limit ? operationTooLargeError(limit) : error;
+    }
     if (this.#bytes + bytes > smallRequestBytes) this.#budget.checkHeap(bytes);
     this.force(bytes);
   }
 
   /** Like `grow`, but the bytes must fit as a whole, so that they cannot take the share of others. */
   growWithin(bytes: number): void {
-    this.#budget.checkBytes(this.#holder, this.#isOperator, bytes);
-    this.grow(bytes);
+    this.grow(bytes, bytes);
   }
 
   /** Like `grow`, for memory that is too late to refuse. It holds back later requests instead. */
@@ -260,12 +316,14 @@ export class Reservation {
     if (this.#isReleased && this.#retainers === 0) return;
     this.#budget.addBytes(this.#holder, bytes);
     this.#bytes += bytes;
+    this.footprint.bytes += bytes;
   }
 
   shrink(bytes: number): void {
     const freed = Math.min(bytes, this.#bytes);
     this.#budget.addBytes(this.#holder, -freed);
     this.#bytes -= freed;
+    this.footprint.bytes -= freed;
   }
 
   /** Idempotent. */
@@ -298,7 +356,7 @@ export class Workspace {
     this.maxBytes = maxBytes;
   }
 
-  /** Takes more memory, or returns some if `bytes` is negative. Returns false beyond `maxBytes`. Throws OVERLOADED. */
+  /** Takes more memory, or returns some if `bytes` is negative. Returns false beyond `maxBytes`. Throws like `grow`. */
   resize(bytes: number): boolean {
     if (bytes > 0 && this.#bytes + bytes > this.maxBytes) return false;
     const change = Math.ceil((this.#bytes + bytes) / memoryPerByte) - this.#charged;
@@ -346,6 +404,7 @@ export class ResponseMeter implements ResponseSizeMeter {
 
   /** Sets the bytes that the operation holds outside its reservation, for its document and variables. */
   countRequest(bytes: number): void {
+    this.#reservation.footprint.bytes += bytes - this.#requestBytes;
     this.#requestBytes = bytes;
   }
 
@@ -371,7 +430,10 @@ export class ResponseMeter implements ResponseSizeMeter {
     const missing = Math.ceil(bytes - this.#chargedBytes);
     if (missing <= outputStepBytes) return;
     if (length <= this.#guaranteedBytes) this.#reservation.force(missing);
-    else this.#grow(missing, () => this.#reservation.growWithin(missing));
+    else {
+      this.#checkShare(missing);
+      this.#reservation.growWithin(missing);
+    }
     this.#chargedBytes += missing;
   }
 
@@ -380,21 +442,10 @@ export class ResponseMeter implements ResponseSizeMeter {
     this.#checkShare(heapBytes / memoryPerByte);
   }
 
-  #checkShare(adding: number, share = 1): void {
+  #checkShare(adding: number): void {
     const { bytes, maxBytes } = this.#reservation;
-    if (bytes + this.#requestBytes + adding >= share * maxBytes)
-      throw outputTooLargeError(Math.floor(share * maxBytes), ` ${wholeRecords}`);
-  }
-
-  /** Runs `reserve`, which needs room for `adding` bytes. Throws OVERLOADED only if a retry is likely to help. */
-  #grow(adding: number, reserve: () => void): void {
-    this.#checkShare(adding);
-    try {
-      reserve();
-    } catch (error) {
-      this.#checkShare(adding, nearlyWholeShare);
-      throw error;
-    }
+    if (bytes + this.#requestBytes + adding >= maxBytes)
+      throw outputTooLargeError(Math.floor(maxBytes), ` ${wholeRecords}`);
   }
 
   /**
@@ -408,7 +459,8 @@ export class ResponseMeter implements ResponseSizeMeter {
     if (!isFirst && bytes > 0 && this.#bytes + bytes > this.#maxBytes)
       throw responseTooLargeError(this.#maxBytes, this.#bytes + bytes);
     const charge = bytes + Math.ceil((2 * hiddenBytes) / memoryPerByte);
-    this.#grow(0, () => this.#reservation.grow(charge));
+    this.#checkShare(0);
+    this.#reservation.grow(charge);
     this.#bytes += bytes;
     this.#chargedBytes += 1.25 * bytes;
   }
@@ -419,6 +471,12 @@ const wholeRecords = 'A record counts in full, whichever fields are selected.';
 function outputTooLargeError(limit: number, note = ''): StoreError {
   const message = `Response is too large (limit ${limit} bytes). Request fewer entries, or select each list and value once.${note}`;
   return withoutStack(() => new StoreError('LIMIT_EXCEEDED', message, { limit, retryable: false }));
+}
+
+function operationTooLargeError(limit: number): StoreError {
+  const message = `The operation needs too much memory (limit ${limit} bytes). Request fewer entries, or send large fields in separate requests. ${wholeRecords}`;
+  const details = { limit, retryable: false };
+  return withoutStack(() => new FootprintLimitError('LIMIT_EXCEEDED', message, details));
 }
 
 function responseTooLargeError(limit: number, used: number): StoreError {

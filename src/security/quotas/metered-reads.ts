@@ -8,12 +8,14 @@ import { memoryPerByte, ResponseMeter } from './gateway-budget.ts';
 /** Runs a request, and charges the cells that it reads from the replicas to its caller. */
 export function withReadMeter<Result>(
   admission: Admission,
-  { caller, responseSize }: Pick<Call, 'caller' | 'responseSize'>,
+  { caller, responseSize, footprint }: Pick<Call, 'caller' | 'responseSize' | 'footprint'>,
   request: () => Promise<Result>,
 ): Promise<Result> {
   const open = (): ReadMemory => {
     const { budget } = admission;
-    const workspace = budget.openWorkspace(admission.holderOf(caller), Infinity);
+    const holder = admission.holderOf(caller);
+    const workspace = budget.openWorkspace(holder, footprint, Infinity);
+    let [kept, spare] = [0, 0];
     const limit = budget.maxWorkBytes * memoryPerByte;
     return {
       maxBytes: limit,
@@ -21,7 +23,13 @@ export function withReadMeter<Result>(
         if (responseSize instanceof ResponseMeter) responseSize.checkRoomFor(bytes);
         if (bytes > limit) throw tooLargeError(limit);
       },
-      resize: (bytes) => void workspace.resize(bytes),
+      hold(keptBytes, spareBytes) {
+        workspace.resize(keptBytes - kept);
+        kept = keptBytes;
+        const charge = Math.ceil(spareBytes / memoryPerByte);
+        budget.holdSpare(holder, charge - spare);
+        spare = charge;
+      },
     };
   };
   return new ReadMeter(caller.tenant, open).run(request);

@@ -37,6 +37,7 @@ export class UserAccount implements ByteHolder {
   };
   #limits: UserLimits;
   heldBytes = 0;
+  spareBytes = 0;
 
   constructor({ kind, parent, limits, onIdle }: UserAccountOptions, nowMs: number) {
     this.parent = parent;

@@ -59,8 +59,8 @@ export async function introspect(
   const last = oversized?.deref();
   const cached = last?.key === key ? last.text : results.get(key);
   if (cached !== undefined) return cached;
-  const { admission, principal } = context;
-  const memory = admission.budget.openWorkspace(admission.holderOf(principal));
+  const { admission, principal, reservation } = context;
+  const memory = admission.openWorkspace(principal, reservation.footprint);
   const printing = printField(nodes, scope, { context, memory })
     .then((text) => {
       if (!results.set(key, text).has(key)) oversized = new WeakRef({ key, text });

@@ -31,9 +31,9 @@ export const queryResolvers: Pick<Resolvers, 'Query' | 'Node'> = {
       }),
     copies: (call, { keyspace, key }, { store }) =>
       store.copies(call.caller, { keyspace, key }, call.options, call),
-    history: async ({ responseSize }, { keyspace, key, minutes }, context) => {
+    history: async ({ responseSize, footprint }, { keyspace, key, minutes }, context) => {
       const { admission, changes, principal } = context;
-      const history = await withReadMeter(admission, { caller: principal }, () =>
+      const history = await withReadMeter(admission, { caller: principal, footprint }, () =>
         changes.history(principal, { keyspace, key, minutes }),
       );
       for (const { version } of history.versions)

@@ -1,3 +1,4 @@
+import { lacksRoom } from '../footprint.ts';
 import type { Cell } from '../../../replication/causality/cell.ts';
 import { digestOf } from '../../../replication/causality/cell-codec.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
@@ -135,15 +136,11 @@ export async function findEach(
     if (call.isAbandoned?.()) throw abandonedError();
     pages[at] = await readQuery(deps, read, query, call.responseSize);
   };
-  await forEachWithRoom(queries.entries(), maxRunning, run, isOverloaded);
+  // On a small heap, the pages of one request can also exceed a replica's limit on calls in flight.
+  await forEachWithRoom(queries.entries(), maxRunning, run, lacksRoom);
   for (const { receipt } of pages) requests.record(scope, receipt);
   const session = await requests.fitSession(scope, sessionAfter(read, pages));
   return requests.finish(scope, session, { pages });
-}
-
-/** On a small heap, the pages of one request can exceed a replica's limit on calls in flight. */
-export function isOverloaded(error: unknown): boolean {
-  return error instanceof StoreError && error.code === 'OVERLOADED';
 }
 
 /** The number of full pages that one request may have in flight. */

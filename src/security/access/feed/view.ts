@@ -150,7 +150,7 @@ export class View {
     this.#checkedMs = request.nowMs;
     this.#looksUp = rules.some(({ condition }) => !!condition?.lookups.length);
     this.#planBytes = request.lookups.bytes;
-    const memory = new LookupMemory(request.deps.openWorkspace, request.caller);
+    const memory = new LookupMemory(request.deps.openWorkspace, request);
     this.#maxLookupBytes = lookupShare * memory.maxBytes;
     memory.release();
     this.#holding = this.#looksUp ? feedMemory?.open(() => this.#evict()) : undefined;

@@ -1,18 +1,22 @@
+import type { Footprint } from '../../../data/service/footprint.ts';
 import { StoreError } from '../../../base/errors.ts';
 import type { JsonInput } from '../../../data/rules/json-input.ts';
 import type { LookupResult } from '../../../data/rules/scope.ts';
 import { memoize } from '../../../base/runtime/memoize.ts';
-import type { Caller, ResponseSizeMeter } from '../../../data/service/store.ts';
+import type { Call, Caller, ResponseSizeMeter } from '../../../data/service/store.ts';
 
 /** A part of the gateway's byte budget. */
 interface Workspace {
   readonly maxBytes: number;
-  /** Returns false beyond `maxBytes`. Throws OVERLOADED. */
+  /** Returns false beyond `maxBytes`. Throws OVERLOADED or LIMIT_EXCEEDED. */
   resize(bytes: number): boolean;
   release(): void;
 }
 
-export type OpenWorkspace = (caller: Caller) => Workspace;
+export type OpenWorkspace = (caller: Caller, footprint: Footprint | undefined) => Workspace;
+
+/** The caller, and the operation if the lookups belong to one. */
+export type Payer = Pick<Call, 'caller' | 'footprint'>;
 
 /** Lookups up to this size cost no bookkeeping, and are never refused. */
 const freeBytes = 16_384;
@@ -23,7 +27,7 @@ export class LookupLimitError extends StoreError {}
 /** Charges the values that the rules of one request look up to the gateway's budget. Sizes are bytes of heap. */
 export class LookupMemory {
   readonly #open: OpenWorkspace | undefined;
-  readonly #caller: Caller;
+  readonly #payer: Payer;
   #workspace: Workspace | undefined;
   #kept: Map<string, number> | undefined;
   #bytes = 0;
@@ -31,9 +35,9 @@ export class LookupMemory {
   #hiddenBytes = 0;
   #isReleased = false;
 
-  constructor(open: OpenWorkspace | undefined, caller: Caller) {
+  constructor(open: OpenWorkspace | undefined, payer: Payer) {
     this.#open = open;
-    this.#caller = caller;
+    this.#payer = payer;
   }
 
   /** The most that the lookups may take. */
@@ -101,7 +105,7 @@ export class LookupMemory {
   }
 
   #openWorkspace(): Workspace | undefined {
-    this.#workspace ??= this.#open?.(this.#caller);
+    this.#workspace ??= this.#open?.(this.#payer.caller, this.#payer.footprint);
     // A read can outlive a request that has timed out.
     if (this.#isReleased) this.#workspace?.release();
     return this.#workspace;

@@ -1,7 +1,8 @@
+import { lacksRoom } from '../../../data/service/footprint.ts';
 import type { RuleVerdict } from '../../../data/rules/decide.ts';
 import { forEachWithRoom } from '../../../base/runtime/limiter.ts';
 import { policies } from '../../../data/metadata/policies.ts';
-import { isOverloaded, minConcurrentPages } from '../../../data/service/read/find.ts';
+import { minConcurrentPages } from '../../../data/service/read/find.ts';
 import { checkCount, checkPage } from '../../../data/service/request/validation.ts';
 import type {
   Call,
@@ -165,7 +166,7 @@ export async function findEachVisible(
             })
           : findVisible(own, one, call));
       });
-    await forEachWithRoom(some.entries(), minConcurrentPages, run, lacksRoom);
+    await forEachWithRoom(some.entries(), minConcurrentPages, run, lacksRoomWithLookups);
   }
   return withSession(request, call, pages, { pages });
 }
@@ -180,8 +181,8 @@ function withOwnLookups<T>(
   return work(own).finally(() => own.releaseLookups());
 }
 
-function lacksRoom(error: unknown): boolean {
-  return error instanceof LookupLimitError || isOverloaded(error);
+function lacksRoomWithLookups(error: unknown): boolean {
+  return error instanceof LookupLimitError || lacksRoom(error);
 }
 
 /**
@@ -225,7 +226,7 @@ async function readFirstPages(
     for (const rows of scanned) args.onScanned?.(rows);
     return new Map(allowed.map(({ query }, at) => [query, confirmed[at] ? pages[at] : undefined]));
   } catch (error) {
-    if (isOverloaded(error) || (error instanceof StoreError && error.code === 'LIMIT_EXCEEDED'))
+    if (lacksRoom(error) || (error instanceof StoreError && error.code === 'LIMIT_EXCEEDED'))
       return undefined;
     throw error;
   }

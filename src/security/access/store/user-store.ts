@@ -15,7 +15,7 @@ import type {
   Tokens,
 } from '../../../data/service/store.ts';
 import type { AccessDeps } from '../access-deps.ts';
-import { LookupMemory } from '../lookups/lookup-memory.ts';
+import { LookupMemory, type Payer } from '../lookups/lookup-memory.ts';
 import { quorumLevelOf } from '../lookups/lookup-reader.ts';
 import { readableRecords } from '../readable-records.ts';
 import { absentEntry, redactKeyspace, redactReceipt } from '../redact.ts';
@@ -50,14 +50,13 @@ export function createUserStore(deps: AccessDeps): UserStore {
     ...createUserData(deps),
     // Clients need a keyspace's settings to write correctly. The schema hides its rules.
     keyspace: (caller, name) =>
-      respond(deps, caller, async () => {
+      respond(deps, { caller }, async () => {
         const keyspace = await store.keyspace(caller, name);
         return keyspace && redactKeyspace(keyspace);
       }),
-    readableRecords: (call, name) =>
-      respond(deps, call.caller, () => readableRecords(deps, call, name)),
+    readableRecords: (call, name) => respond(deps, call, () => readableRecords(deps, call, name)),
     joinSessions: (caller, tokens, options) =>
-      respond(deps, caller, async (responses) =>
+      respond(deps, { caller }, async (responses) =>
         responses.token(await store.joinSessions(caller, tokens, options)),
       ),
     contextOf(entry: Entry, caller: Caller) {
@@ -105,7 +104,7 @@ function createUserData(deps: AccessDeps): Data {
       return responses.entries(result);
     }),
     snapshot: (call, read) =>
-      respond(deps, call.caller, async (responses, memory) =>
+      respond(deps, call, async (responses, memory) =>
         responses.snapshot(await snapshotKeys({ call, deps, memory, responses }, read)),
       ),
     range: scan,
@@ -144,14 +143,14 @@ function createUserData(deps: AccessDeps): Data {
       return { ...responses.deletion(result), hasNextPage: result.hasNextPage, endCursor };
     }),
     transact: (call, args) =>
-      respond(deps, call.caller, async (responses, memory) =>
+      respond(deps, call, async (responses, memory) =>
         responses.transaction(await transactKeys({ call, deps, memory, responses }, args)),
       ),
     // The write ID proves that the write was the caller's own, so it can be resolved even after access has ended.
     resolveWrite: (call, ref) =>
-      respond(deps, call.caller, (responses) => store.resolve(call, responses.verify(ref))),
+      respond(deps, call, (responses) => store.resolve(call, responses.verify(ref))),
     awaitReplication: (call, ref) =>
-      respond(deps, call.caller, async (responses) =>
+      respond(deps, call, async (responses) =>
         redactReceipt(await store.resolve(call, responses.verify(ref))),
       ),
   });
@@ -206,7 +205,7 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
   handle: (request: UserRequest, args: Args, call: Call, responses: Responses) => Promise<Result>,
 ): (call: Call, args: Args) => Promise<Result> {
   return (call, args) =>
-    respond(deps, call.caller, (responses, memory) => {
+    respond(deps, call, (responses, memory) => {
       const { clock } = deps.coordinator;
       const limit = new TimeLimit(clock, requestTimes(call, clock, deps.timeouts, itemsOf(args)), {
         isForEachRead: args.kind === 'count' && call.options.timeoutMs === undefined,
@@ -225,11 +224,12 @@ function withRules<Args extends Extract<Request, { keyspace: string }>, Result>(
 
 async function respond<Result>(
   deps: AccessDeps,
-  caller: Caller,
+  payer: Payer,
   work: (responses: Responses, memory: LookupMemory) => Promise<Result>,
 ): Promise<Result> {
+  const { caller } = payer;
   const responses = new Responses(deps.signer, caller);
-  const memory = new LookupMemory(deps.openWorkspace, caller);
+  const memory = new LookupMemory(deps.openWorkspace, payer);
   try {
     return await work(responses, memory);
   } catch (error) {

@@ -78,7 +78,7 @@ async function prepare(
     timeouts: admission.timeouts,
     maxScannedRecords: admission.queryLimits.scannedRecords,
     pageBytes: admission.queryLimits.pageBytes,
-    openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(payer)),
+    openWorkspace: (footprint) => admission.openWorkspace(payer, footprint),
     charge: (cost) => admission.chargeScan(payer, cost),
   });
   return { model, query, runner };

@@ -1,3 +1,4 @@
+import type { ResponseSizeMeter } from '../../../../data/service/store.ts';
 import { redactError, redactReceipt } from '../../../../security/access/redact.ts';
 import { StoreError } from '../../../../base/errors.ts';
 import type { ChangesArguments } from '../../../../data/feed/change-event.ts';
@@ -124,7 +125,8 @@ export class RequestScope implements StoreScope {
     const options = applyDefaults(args, { level, timeoutMs: directive.timeoutMs, maxStalenessMs });
     const own = options.session === undefined ? [] : [options.session];
     const session = side && (await sessions.toOption([...started, ...own]));
-    return withMeter(this.#request, principal, (responseSize) =>
+    const { footprint } = this.#request.reservation;
+    const run = (responseSize: ResponseSizeMeter): Promise<Result> =>
       send({
         store,
         services: this.#request,
@@ -133,12 +135,13 @@ export class RequestScope implements StoreScope {
           caller: this.#actor,
           options: { ...options, session },
           responseSize,
+          footprint,
           ...(side === 'read' && cachePolicyOf(preferences)),
         },
         payer: principal,
         startsSession: true,
-      }),
-    );
+      });
+    return withMeter(this.#request, principal, run, footprint);
   }
 
   async #takeSlot(): Promise<() => void> {

@@ -1,3 +1,4 @@
+import type { Footprint } from '../../../../data/service/footprint.ts';
 import type { ChangesArguments, ChangeEvent } from '../../../../data/feed/change-event.ts';
 import { checkLevel } from '../../../../security/quotas/allowed-levels.ts';
 import type { WriteFlags } from '../../../../data/service/request-flags.ts';
@@ -88,8 +89,9 @@ export async function withMeter<Result>(
   { admission }: Services,
   payer: Principal,
   work: (meter: ResponseSizeMeter) => Promise<Result>,
+  footprint?: Footprint,
 ): Promise<Result> {
-  const reservation = admission.budget.reserve(admission.holderOf(payer));
+  const reservation = admission.budget.reserve(admission.holderOf(payer), false, footprint);
   try {
     return await work(admission.budget.createResponseMeter(reservation, payer.role));
   } finally {

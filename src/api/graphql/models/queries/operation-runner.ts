@@ -26,7 +26,7 @@ export function queryRunnerFor(
     maxScannedRecords: Math.max(minScannedRecords, queryLimits.scannedRecords),
     digestOf: hasDigests ? recordDigest : undefined,
     pageBytes: queryLimits.pageBytes,
-    openWorkspace: () => admission.budget.openWorkspace(admission.holderOf(caller)),
+    openWorkspace: (footprint) => admission.openWorkspace(caller, footprint),
     charge(cost) {
       admission.chargeScan(caller, cost);
     },

@@ -1,0 +1,17 @@
+import { StoreError } from '../../base/errors.ts';
+
+/** What one GraphQL operation holds of the gateway's byte budget, across all its fields. */
+export interface Footprint {
+  bytes: number;
+}
+
+/** The parts of one operation exceed its share of the budget together. The error reveals nothing about the data. */
+export class FootprintLimitError extends StoreError {}
+
+/** Reports whether work that failed beside other work of its request could succeed alone. */
+export function lacksRoom(error: unknown): boolean {
+  return (
+    error instanceof FootprintLimitError ||
+    (error instanceof StoreError && error.code === 'OVERLOADED')
+  );
+}
