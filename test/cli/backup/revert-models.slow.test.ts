@@ -13,6 +13,7 @@ const sdl = `${boards}
   type Folder ${byParent} { id: ID! ${childOf('Folder', 'CASCADE')} }
   type Sheet ${byParent} { id: ID! text: String ${childOf('Folder', 'CASCADE')} }
   type Pin ${byParent} { id: ID! text: String ${childOf('Folder', 'SET_NULL')} }
+  type Mate ${byParent} { id: ID! parentId: ID! parent: Mate @belongsTo(field: "parentId", onDelete: CASCADE) }
   type Peer @model { id: ID! peerId: ID peer: Peer @belongsTo(field: "peerId", mustExist: true) }
   type Star @model { id: ID! @generated(from: ["peerId"]) peerId: ID! @immutable peer: Peer @belongsTo(field: "peerId", mustExist: true) }
   type Handle @model { id: ID! name: String @unique code: Int @unique }
@@ -228,6 +229,20 @@ test('records with mustExist come back after their parents, also in a cycle and 
   expect([await read('Peer'), await read('Star')]).toEqual(saved);
 });
 
+/** The cascade of another record shows that the follower has passed every earlier write. */
+async function outwaitCascades(model) {
+  const id = `later${++count}`;
+  await write(model, { [id]: { parentId: 'none' }, [`${id}child`]: { parentId: id } });
+  await write(model, { [id]: null });
+  await until(async () => expect(await read(model, id)).toEqual({}));
+}
+
+const thenOutwaitCascades = (model) => async (send) => {
+  const response = await send();
+  await outwaitCascades(model);
+  return response;
+};
+
 test('deleted parents that refer to each other come back, without a moment in which a cascade could reach one', async () => {
   await write('Folder', { ring1: {}, ring2: { parentId: 'ring1' } });
   await write('Folder', { ring1: { parentId: 'ring2' } });
@@ -237,19 +252,34 @@ test('deleted parents that refer to each other come back, without a moment in wh
   const file = await backUp();
   await write('Folder', { ring1: null });
   await until(async () => expect(await readRing()).toEqual([{}, {}]));
-  // The cascade of another folder shows that the follower has passed the revert's first write.
-  const outwaitCascades = async (send) => {
-    const response = await send();
-    await write('Folder', { later: {}, laterChild: { parentId: 'later' } });
-    await write('Folder', { later: null });
-    await until(async () => expect(await read('Folder', 'later')).toEqual({}));
-    return response;
-  };
-  const { counts } = await intercepting(/compareAndSet/, outwaitCascades, () =>
+  const { counts } = await intercepting(/compareAndSet/, thenOutwaitCascades('Folder'), () =>
     revert(file, '--keyspace Folder --key ring1 --with-children'),
   );
   expect([counts, await readRing()]).toEqual([{ restored: 3 }, saved]);
 });
+
+test.each(['', ' --allow-orphans'])(
+  'a cycle of required references counts as restored only if it stays%s',
+  async (option) => {
+    const name = `ring${++count}`;
+    const saved = Object.fromEntries(
+      [0, 1, 2].map((at) => [name + at, { parentId: name + ((at + 1) % 3) }]),
+    );
+    await write('Mate', saved);
+    const file = await backUp();
+    await write('Mate', { [`${name}0`]: null });
+    await until(async () => expect(await read('Mate', name)).toEqual({}));
+    const revertRing = () => revert(file, `--keyspace Mate --prefix ${name}${option}`);
+
+    const overtaken = await intercepting(/compareAndSet/, thenOutwaitCascades('Mate'), revertRing);
+    expect([overtaken.code, overtaken.counts]).toEqual([4, { conflicts: 3 }]);
+    await until(async () => expect(await read('Mate', name)).toEqual({}));
+
+    await until(async () => expect((await revertRing()).code).toBe(0));
+    await outwaitCascades('Mate');
+    expect(await read('Mate', name)).toEqual(saved);
+  },
+);
 
 test('records are fitted to a model that has changed, or are reported', async () => {
   await write('Note', {

@@ -110,7 +110,7 @@ export class Schedule {
   }
 
   async #writeGroup(
-    { changes, isAtomic, cleared }: Group,
+    { changes, isAtomic, cleared, isRace }: Group,
     setbacks: Map<PlannedChange, Setback | undefined>,
   ): Promise<void> {
     const stop = (error: unknown): Setback => {
@@ -135,20 +135,19 @@ export class Schedule {
     }
     for (const change of changes.filter((one) => cleared?.has(idOf(one)) && !setbacks.get(one))) {
       const setback = refusal ?? (await this.#complete(change, draftOf(change)).catch(stop));
-      const result = setback?.result === 'conflicts' ? 'conflicts' : 'unknown';
-      if (setback) setbacks.set(change, { result, reason: lacksReferences });
+      if (setback) setbacks.set(change, incomplete(setback, isRace));
     }
+    if (isRace) shareSetback(changes, setbacks);
   }
 
-  /** Writes the references that a change has left null, unless a client has changed the record since. */
+  /** Writes a change again, with the references that it has left null, unless the record has changed since. */
   async #complete(change: PlannedChange, draft: PlannedChange): Promise<Setback | undefined> {
     const { targets } = this.#options;
     const target = await targets.get(change.keyspace);
     const state = (await targets.read(target, [change.key]))(change.key);
     const stored = storedVersions(state);
     if (!isStored(draft.versions, stored, target)) return { result: 'conflicts' };
-    const relinked = { ...change, action: 'relinked', stored, context: state.context } as const;
-    return this.#send([await this.#toWrite(relinked, change.versions[0], true)]);
+    return this.#write([{ ...change, stored, context: state.context }], true);
   }
 
   #finish(change: PlannedChange, setback: Setback | undefined): void {
@@ -263,12 +262,31 @@ export class Schedule {
   }
 }
 
+/** Returns the result of a change whose second write has failed. */
+function incomplete({ result }: Setback, isRace = false): Setback {
+  return {
+    result: result === 'conflicts' ? result : 'unknown',
+    reason: isRace ? lostRace : lacksReferences,
+  };
+}
+
+/** The cascade that has reached one record of a cycle goes on to the others. */
+function shareSetback(
+  changes: Group['changes'],
+  setbacks: Map<PlannedChange, Setback | undefined>,
+): void {
+  const setback = changes.map((one) => setbacks.get(one)).find((one) => one?.reason === lostRace);
+  for (const change of changes) setbacks.set(change, setbacks.get(change) ?? setback);
+}
+
 function childNeed(on: KeyRef): Need {
   const problem = `Deleting it would make onDelete change ${idOf(on)}, which still refers to it. Revert that record too, or delete this one yourself.`;
   return { on, problem, subject: 'onDelete' };
 }
 
 const brokenCycle = 'It is in a cycle of which another key was not written.';
+const lostRace =
+  'It is in a cycle of deleted records, which a cascade may have reached before all were back. Revert them again.';
 const lacksReferences =
   'It was restored without its references to other deleted records. Revert it again.';
 

@@ -21,6 +21,11 @@ export interface Group {
   readonly isAtomic: boolean;
   /** The references that these changes leave null at first. They are written again once their parents are back. */
   readonly cleared?: ReadonlyMap<string, readonly string[]>;
+  /**
+   * Set if a change must be written while its parent is deleted, and so races with a cascade. `cleared` then lists it
+   * too. Its second write either finds it deleted, or fails the condition of a deletion that is under way.
+   */
+  readonly isRace?: boolean;
 }
 
 /** The share of a transaction's limits that a change takes. */
@@ -116,23 +121,36 @@ function planCycle(
   if (obstacle === undefined) return { ids, isAtomic: true };
   const members = new Set(ids);
   const innerNeedsOf = (id: string) => needsOf(id).filter(({ on }) => members.has(idOf(on)));
+  const safe = untangle(ids, innerNeedsOf, isSafeToWaive);
   // A revert keeps the children of a parent that it brings back, whereas an import finishes its cascade first.
-  const canWaive = ({ isOptional, isDeferrable, isAtRisk, clearable }: Need) =>
-    isAtRisk ? (clearable ?? (isOptional && command === 'revert')) : isOptional || isDeferrable;
-  const strictNeedsOf = (id: string) => innerNeedsOf(id).filter((need) => !canWaive(need));
-  const parts = [...componentsOf(ids, (id) => strictNeedsOf(id).map(({ on }) => idOf(on)))];
-  const [stuck = ''] = parts.find(({ length }) => length > 1) ?? [];
-  const [need] = strictNeedsOf(stuck);
+  const isRace = safe.need !== undefined && command === 'revert';
+  const { order, stuck, need } = isRace
+    ? untangle(ids, innerNeedsOf, (one) => one.isAtRisk === true || isSafeToWaive(one))
+    : safe;
   if (need) {
-    const remedy =
-      command === 'revert' && need.isAtRisk ? 'Pass --allow-orphans' : cycleRemedies[command];
-    const problem = `${formatCount(ids.length)} keys wait for each other in a cycle through "${need.subject}", and one transaction cannot write them: ${obstacle}. ${remedy}.`;
+    const problem = `${formatCount(ids.length)} keys wait for each other in a cycle through "${need.subject}", and one transaction cannot write them: ${obstacle}. ${cycleRemedies[command]}.`;
     needs.set(stuck, [{ ...need, problem, isUnmet: true, isOptional: false }]);
   }
   const cleared = ids
-    .map((id) => [id, innerNeedsOf(id).flatMap(({ clearable }) => clearable ?? [])] as const)
-    .filter(([, fields]) => fields.length > 0);
-  return { ids: parts.flat(), isAtomic: false, ...(cleared[0] && { cleared: new Map(cleared) }) };
+    .filter((id) => innerNeedsOf(id).some((one) => one.clearable ?? (isRace && one.isAtRisk)))
+    .map((id) => [id, innerNeedsOf(id).flatMap(({ clearable }) => clearable ?? [])] as const);
+  return { ids: order, isAtomic: false, isRace, ...(cleared[0] && { cleared: new Map(cleared) }) };
+}
+
+function isSafeToWaive({ isOptional, isDeferrable, isAtRisk, clearable }: Need): boolean {
+  return isAtRisk ? clearable !== undefined : isOptional === true || isDeferrable === true;
+}
+
+/** Orders the changes by the needs that it cannot waive. If those still form a cycle, it also returns one of them. */
+function untangle(
+  ids: readonly string[],
+  needsOf: (id: string) => readonly Need[],
+  canWaive: (need: Need) => boolean,
+): { order: readonly string[]; stuck: string; need: Need | undefined } {
+  const strictNeedsOf = (id: string) => needsOf(id).filter((need) => !canWaive(need));
+  const parts = [...componentsOf(ids, (id) => strictNeedsOf(id).map(({ on }) => idOf(on)))];
+  const [stuck = ''] = parts.find(({ length }) => length > 1) ?? [];
+  return { order: parts.flat(), stuck, need: strictNeedsOf(stuck)[0] };
 }
 
 const cycleRemedies = {
