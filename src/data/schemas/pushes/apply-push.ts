@@ -73,9 +73,10 @@ export async function applyPlan(
   { schema, isNewVersion, author, targets: planned }: PushPlan,
 ): Promise<boolean> {
   // A plan that undoes a push, or finishes one of an older gateway, can need a level that the push did not.
-  const settings = planned.map((target) => target.settings);
+  const additions = planned.flatMap((target) => addSuccessors(target) ?? []);
+  const settings = [...additions, ...planned].map((target) => target.settings);
   await fenceForModels(deps.coordinator, deps.cluster, settings);
-  const targets = await buildSuccessors(deps, lease, planned);
+  const targets = await buildSuccessors(deps, lease, planned, additions);
   const interim = interimTargets(await unfixReleasedFields(deps, lease, targets));
   for (const target of interim) await write(deps, lease, target);
   if (interim.length > 0) await deps.coordinator.clock.sleep(rulesCacheMs);
@@ -97,14 +98,15 @@ export async function applyPlan(
   return isWaiting || targets.some(({ settings }) => needsPreparation(settings));
 }
 
-/** Returns the targets with their keyspaces as they are afterward. The published schema is unaffected until then. */
+/** Returns the targets with their keyspaces as they are afterward. The published schema stays in use until then. */
 async function buildSuccessors(
   deps: ApplyDeps,
   lease: PushLease,
   targets: readonly KeyspaceTarget[],
+  additions: readonly KeyspaceTarget[],
 ): Promise<readonly KeyspaceTarget[]> {
   const startMs = deps.coordinator.clock.monotonicMs();
-  const steps = targets.flatMap((target) => addSuccessors(target) ?? []);
+  const steps = await unfixReleasedFields(deps, lease, additions);
   // Another gateway can take a build over, so the replicas are asked for its progress.
   void Promise.allSettled(await writeAll(deps, lease, steps));
   const built: KeyspaceTarget[] = [];

@@ -4,7 +4,9 @@
  */
 import { successorName, type Index } from '../../metadata/indexes/index-record.ts';
 import type { IndexInput } from '../../metadata/indexes/catalog-changes.ts';
-import { toSettings } from '../../metadata/keyspaces/keyspace.ts';
+import { applyChanges } from '../../metadata/keyspaces/keyspace-record.ts';
+import { toSettings, type KeyspaceSettings } from '../../metadata/keyspaces/keyspace.ts';
+import { preparedCascadesAfter } from '../../metadata/keyspaces/prepared-cascades.ts';
 import { serves, type KeyspaceTarget } from './model-state.ts';
 
 export interface Succession {
@@ -15,15 +17,14 @@ export interface Succession {
   readonly successor: Index | undefined;
 }
 
-/** Leaves out word indexes, which searches can do without, and a unique one that the present settings do not allow. */
+/** Leaves out word indexes, which searches can do without. */
 export function successionsOf(target: KeyspaceTarget): readonly Succession[] {
   const { existing, droppedIndexes, addedIndexes } = target;
   if (!existing?.model) return [];
   const owned = droppedIndexes.filter(({ name }) => existing.modelIndexes?.includes(name));
   return addedIndexes.flatMap((wanted) => {
     const current = owned.find(({ name, isReady }) => name === wanted.name && isReady);
-    const isAllowed = !wanted.unique || existing.minimumWriteLevel === 'LINEARIZABLE';
-    if (!current || !isAllowed || wanted.wordFields) return [];
+    if (!current || wanted.wordFields) return [];
     const successor = owned.find((index) =>
       serves(index, { ...wanted, name: successorName(current) }),
     );
@@ -31,7 +32,7 @@ export function successionsOf(target: KeyspaceTarget): readonly Succession[] {
   });
 }
 
-/** Returns the step that adds the missing successors, and leaves the rest of the keyspace as it is. */
+/** Returns the step that adds the missing successors. Only a unique one changes anything else in the keyspace. */
 export function addSuccessors(target: KeyspaceTarget): KeyspaceTarget | undefined {
   const { existing } = target;
   const addedIndexes = successionsOf(target).flatMap(({ current, wanted, successor }) =>
@@ -42,6 +43,15 @@ export function addSuccessors(target: KeyspaceTarget): KeyspaceTarget | undefine
   const modelIndexes = [...new Set([...(existing.modelIndexes ?? []), ...names])];
   // These have failed, or belong to a push that this one replaces.
   const droppedIndexes = target.droppedIndexes.filter(({ name }) => names.includes(name));
-  const settings = { ...toSettings(existing), modelIndexes };
+  const kept = { ...toSettings(existing), modelIndexes };
+  const settings = addedIndexes.some(({ unique }) => unique) ? withConsensus(kept) : kept;
   return { ...target, settings, droppedIndexes, addedIndexes };
+}
+
+/** A unique index needs every write to run by consensus, so the model gets that level ahead of its other settings. */
+function withConsensus(before: KeyspaceSettings): KeyspaceSettings {
+  const { fixedFields: _fixed, preparedCascades: _prepared, ...others } = before;
+  const raised = applyChanges(others, { minimumWriteLevel: 'LINEARIZABLE' });
+  const preparedCascades = preparedCascadesAfter(before, raised);
+  return { ...raised, ...(preparedCascades && { preparedCascades }) };
 }

@@ -54,6 +54,8 @@ const changes = [
   ['Int', 'String', (n) => n],
   ['Float @unique', 'Decimal @unique', (n) => n + 0.5],
   ['String', 'String @caseInsensitive', (n) => `x${n}`],
+  ['Int', 'Int @unique', (n) => n],
+  ['Int', 'String @unique', (n) => n],
 ];
 
 /** The limit on examined records is below their number, so a filter that loses its index gets a short page. */
@@ -213,22 +215,49 @@ test('a push is undone if a record that is written during the build does not fit
     },
   ));
 
-test('a push whose gateway dies at any step ends with the indexes of one schema', async () => {
-  for (let [step, hasDied] = [1, true]; hasDied; step += 1)
-    await withGateways(async ({ world, here, there }) => {
-      await here.push(schema('Int'));
-      await here.put('Item', 'x', { shopId: 's', a: 1 });
-      const [dying] = world.gateways;
-      beforeStep(here.assembled, step, () => (dying.kill(), new Promise(() => undefined)));
-      await dying.ask(() => here.push(schema('String'), { force: true })).catch(() => undefined);
-      hasDied = !dying.process.alive;
-      there.schemas.startFinishing();
-      await world.sleep(30_000);
-      const { version } = await there.schemas.reload('t');
-      const { indexes } = await there.keyspace('Item');
-      expect(indexes.map(({ name, conversions }) => [name, conversions ? 2 : 1]).sort()).toEqual([
-        ['byA', version],
-        ['byShop', version],
-      ]);
-    });
-});
+test('a push that makes an index unique refuses duplicates afterward, or lowers the level again', () =>
+  withItems('Int', Number, async ({ world, here, there }) => {
+    const levelOf = async () => (await there.keyspace('Item')).minimumWriteLevel;
+    const before = await levelOf();
+    const resume = holdBuilds([here, there]);
+    await failure(here.push(schema('Int @unique'), { force: true }));
+    await there.put('Item', 'twin', { shopId: 's', a: 7 });
+    resume();
+    await world.sleep(60_000);
+    expect([(await there.schemas.reload('t')).version, await levelOf()]).toEqual([1, before]);
+    expect(await indexesOf(here)).toEqual([
+      ['byA', true],
+      ['byShop', true],
+    ]);
+    await there.put('Item', 'twin', { shopId: 's', a: 70 });
+    await here.push(schema('Int @unique'), { force: true });
+    await world.sleep(60_000);
+    const { code } = await failure(there.put('Item', 'x', { shopId: 's', a: 7 }));
+    expect([code, await levelOf()]).toEqual(['UNIQUE_VIOLATION', 'LINEARIZABLE']);
+  }));
+
+test.each(['String', 'String @unique'])(
+  'a push of %s whose gateway dies at any step ends with the indexes of one schema',
+  async (type) => {
+    for (let [step, hasDied] = [1, true]; hasDied; step += 1)
+      await withGateways(async ({ world, here, there }) => {
+        await here.push(schema('Int'));
+        await here.put('Item', 'x', { shopId: 's', a: 1 });
+        const [dying] = world.gateways;
+        beforeStep(here.assembled, step, () => (dying.kill(), new Promise(() => undefined)));
+        await dying.ask(() => here.push(schema(type), { force: true })).catch(() => undefined);
+        hasDied = !dying.process.alive;
+        there.schemas.startFinishing();
+        await world.sleep(30_000);
+        const { version } = await there.schemas.reload('t');
+        const { indexes, minimumWriteLevel } = await there.keyspace('Item');
+        expect(minimumWriteLevel === 'LINEARIZABLE').toBe(
+          version === 2 && type.includes('@unique'),
+        );
+        expect(indexes.map(({ name, conversions }) => [name, conversions ? 2 : 1]).sort()).toEqual([
+          ['byA', version],
+          ['byShop', version],
+        ]);
+      });
+  },
+);
