@@ -133,7 +133,7 @@ function describeDrop(target: KeyspaceTarget): JobStatus {
   return {
     id: `push/drop/${name}`,
     keyspaces: [name],
-    description: `Drop the replaced unique indexes of ${name} once the new ones are built`,
+    description: `Drop the replaced indexes of ${name} once its new unique ones are built`,
     obstacle: hasFailedSuccessor(target)
       ? `A new unique index has failed. Fix the records that "quorate index list ${name}" shows, and push the schema again.`
       : undefined,

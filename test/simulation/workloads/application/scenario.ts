@@ -48,6 +48,7 @@ function traitsOf(seed: number) {
   return {
     minimumWriteLevel: seed % 2 === 0 ? 'QUORUM' : 'ONE',
     hasRegions: seed % 5 === 0,
+    isWide: seed % 5 === 4,
     losesDisks: seed % 4 >= 2,
   } as const;
 }
@@ -66,6 +67,7 @@ export const application: Scenario = {
   },
   vary: (seed) => ({
     ...(traitsOf(seed).hasRegions && geographyOf({ eu: 3, us: 2 })),
+    ...(traitsOf(seed).isWide && { replicas: 12 }),
     withoutHints: seed % 3 === 0,
   }),
   withoutAntiEntropy: true,
