@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { compileSchema } from '../../../../src/api/compiler/compile-schema.ts';
 import { derivedId } from '../../../../src/data/models/derived-id.ts';
-import { geographyOf } from '../../../simulation/workloads/regions/geography.ts';
+import { crossingMs, geographyOf } from '../../../simulation/workloads/regions/geography.ts';
 import { failure, withGateways } from '../push/support.ts';
 import { admin, baseSchema, compile, user, withModels } from '../support.ts';
 
@@ -220,7 +220,7 @@ test('a filter on the fields of the ID reads only that ID, and stays live', () =
     }
   }));
 
-describe('while a region is cut off', () => {
+describe('in two regions', () => {
   const regions = [
     { region: 'eu', copies: 3 },
     { region: 'us', copies: 2 },
@@ -247,7 +247,28 @@ describe('while a region is cut off', () => {
       .nodes;
   };
 
-  test('upserts work on both sides, and outlive a deletion that has not seen them', () =>
+  test.each([
+    ['LOCAL_QUORUM', 0],
+    ['EACH_QUORUM', 40],
+  ])('of 40 upserts at %s, after any pause, %d wait for the other region', (level, waiting) =>
+    inRegions(mark(), async (eu, us) => {
+      const { world, services } = eu;
+      const durations = [];
+      await Promise.all([upsert(eu, base), upsert(us, base)]);
+      await world.sleep(3_000);
+      for (let at = 0; at < 40; at++) {
+        await world.sleep([0, 900, 4_500, 35_000][at % 4]);
+        const startMs = services.clock.monotonicMs();
+        const options = { args: `consistency: ${level}, idempotencyKey: "k${at}",` };
+        const written = await upsert(at < 20 ? eu : us, `topic: "${at % 7}", title: "a"`, options);
+        expect(written.level).toBe(level);
+        durations.push(services.clock.monotonicMs() - startMs);
+      }
+      expect(durations.filter((ms) => ms >= 2 * crossingMs)).toHaveLength(waiting);
+    }),
+  );
+
+  test('during a cut, upserts work on both sides, and outlive a deletion that has not seen them', () =>
     inRegions(mark(), async (eu, us) => {
       const { id } = await upsert(us, `${base}, color: "red"`);
       const heal = await cut(eu);
@@ -260,7 +281,7 @@ describe('while a region is cut off', () => {
       expect(await merged(eu)).toEqual([{ title: 'b', color: 'none', note: 'n' }]);
     }));
 
-  test('a user who may not create the record cannot undo its deletion', () =>
+  test('during a cut, a user who may not create the record cannot undo its deletion', () =>
     inRegions(mark({ rules: ownerRules.replace('newValue.userId', "'bob'") }), async (eu, us) => {
       const { id } = await upsert(us, `${base}, userId: "ada"`, { as: admin });
       const heal = await cut(eu);
