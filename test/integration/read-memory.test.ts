@@ -119,7 +119,7 @@ test('fields that fit only one at a time are too large together, and not worth a
     });
   expect((await read(1)).errors).toBeUndefined();
   await isIdle();
-  const { errors } = await read(8);
+  const { errors } = await read(16);
   expect(errors[0].extensions).toMatchObject({ code: 'LIMIT_EXCEEDED', retryable: false });
   expect(errors[0].message).toMatch(/separate requests/);
   await isIdle();

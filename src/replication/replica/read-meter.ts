@@ -175,7 +175,7 @@ export class ReadMeter {
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       this.#refusal ??= error;
-      this.free(0);
+      this.#hold(this.#bytes, this.#neededBytes);
       return false;
     }
     this.#bytes += bytes;

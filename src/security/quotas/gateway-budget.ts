@@ -292,7 +292,8 @@ export class Reservation {
 
   /**
    * Reserves more bytes, or throws and reserves nothing: LIMIT_EXCEEDED if the operation is in its own way, and
-   * otherwise OVERLOADED. Also throws after `release`, because nothing would free those bytes.
+   * otherwise OVERLOADED. Also throws after `release`, because nothing would free those bytes. `mustFit` is the
+   * part that needs room as a whole.
    */
   grow(bytes: number, mustFit = 0): void {
     if (this.#isReleased && this.#retainers === 0) throw overloadedError();

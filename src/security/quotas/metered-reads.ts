@@ -15,7 +15,7 @@ export function withReadMeter<Result>(
     const { budget } = admission;
     const holder = admission.holderOf(caller);
     const workspace = budget.openWorkspace(holder, footprint, Infinity);
-    let [kept, spare] = [0, 0];
+    let [needed, spare] = [0, 0];
     const limit = budget.maxWorkBytes * memoryPerByte;
     return {
       maxBytes: limit,
@@ -23,9 +23,9 @@ export function withReadMeter<Result>(
         if (responseSize instanceof ResponseMeter) responseSize.checkRoomFor(bytes);
         if (bytes > limit) throw tooLargeError(limit);
       },
-      hold(keptBytes, spareBytes) {
-        workspace.resize(keptBytes - kept);
-        kept = keptBytes;
+      hold(neededBytes, spareBytes) {
+        workspace.resize(neededBytes - needed);
+        needed = neededBytes;
         const charge = Math.ceil(spareBytes / memoryPerByte);
         budget.holdSpare(holder, charge - spare);
         spare = charge;
