@@ -284,6 +284,36 @@ test('an outage is not reported as a missing parent', () =>
     expect(await create('x')).toMatch(/QUORUM_UNAVAILABLE|READ_TIMEOUT/);
   }));
 
+test.each([admin, ada])('a parent without a quorum fails only its own children ($role)', (as) =>
+  withTasks(
+    schema('partitioner: CONSISTENT_HASH'),
+    async ({ world, put, run }) => {
+      const ids = Array.from({ length: 150 }, (_, at) => `p${at}`);
+      const { keyspace } = (await Promise.all(ids.map((id) => put('Person', id, {}))))[0].entry;
+      const holdersOf = (id) => world.place(keyspace, id).targets.map(({ replica }) => replica.id);
+      const down = holdersOf('p0').slice(1);
+      for (const server of world.servers) if (down.includes(server.replica.id)) server.crash();
+      await world.sleep(10_000);
+      const create = async (inputOf) => {
+        const inputs = ids.map((id) => `{ id: "${id}", ${inputOf(id)} }`);
+        const { data } = await run(
+          `mutation { all: createTasks(inputs: [${inputs}]) { results { error { code } } } }`,
+          { as },
+        );
+        await run(`mutation { deleteTasks(ids: ${JSON.stringify(ids)}) { count } }`);
+        return data.all.results.map(({ error }) => error?.code);
+      };
+      const [alone, referring] = [await create(() => ''), await create((id) => `ownerId: "${id}"`)];
+      const isLost = (id) => down.every((replica) => holdersOf(id).includes(replica));
+      expect(referring).toEqual(
+        ids.map((id, at) => (isLost(id) ? 'QUORUM_UNAVAILABLE' : alone[at])),
+      );
+      expect(referring.filter((code) => !code).length).toBeGreaterThan(100);
+    },
+    { cluster: { replicas: 12 } },
+  ),
+);
+
 test('a local write finds a parent from another region, and keeps its level during a cut', () =>
   withTasks(
     schema('regions: [{ region: "eu", copies: 3 }, { region: "us", copies: 1 }]'),

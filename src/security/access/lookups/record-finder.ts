@@ -24,13 +24,19 @@ interface FinderOptions<Found> {
   readonly select: (entry: Entry, request: UserRequest) => Found;
 }
 
+interface Results<Found> {
+  readonly found: Map<string, Found>;
+  readonly errors: Map<string, StoreError>;
+}
+
 /** Looks up the records of one model for the writes of one request. A hidden record takes the steps of an absent one. */
 export class RecordFinder<Found> {
   readonly #deps: AccessDeps;
   readonly #options: FinderOptions<Found>;
-  readonly #failedLevels = new Set<LevelName>();
+  /** The optional levels that have timed out, and are not tried again. */
+  readonly #slowLevels = new Set<LevelName>();
   /** The keys that were requested in this tick, and their read. */
-  #batch: { keys: Set<string>; found: Promise<ReadonlyMap<string, Found>> } | undefined;
+  #batch: { keys: Set<string>; results: Promise<Results<Found>> } | undefined;
 
   constructor(deps: AccessDeps, options: FinderOptions<Found>) {
     this.#deps = deps;
@@ -42,49 +48,74 @@ export class RecordFinder<Found> {
     if (!isValidKey(key)) return undefined;
     if (!this.#batch) {
       const keys = new Set<string>();
-      this.#batch = { keys, found: this.#findAll(keys) };
+      this.#batch = { keys, results: this.#findAll(keys) };
     }
     this.#batch.keys.add(key);
-    return (await this.#batch.found).get(key);
+    const { found, errors } = await this.#batch.results;
+    const error = errors.get(key);
+    if (error) throw error;
+    return found.get(key);
   }
 
-  async #findAll(keys: ReadonlySet<string>): Promise<ReadonlyMap<string, Found>> {
+  async #findAll(keys: ReadonlySet<string>): Promise<Results<Found>> {
     const { clock } = this.#deps.coordinator;
     await new Promise<void>((resolve) => clock.endOfTick(resolve));
     this.#batch = undefined;
     const { caller, keyspace, times } = this.#options;
     const options = { limit: new TimeLimit(clock, times), writeStartMs: times.startMs };
     const request = await startUserRequest(this.#deps, caller, keyspace, options);
-    const found = new Map<string, Found>();
+    const results: Results<Found> = { found: new Map(), errors: new Map() };
     for (const left = [...keys]; left.length > 0;)
-      await this.#findSome(request, left.splice(0, batchSize), found);
-    return found;
+      await this.#findSome(request, left.splice(0, batchSize), results);
+    return results;
   }
 
   /** A quorum can lack a record that was just written at another level, so an absent one is sought further. */
-  async #findSome(request: UserRequest, keys: string[], found: Map<string, Found>): Promise<void> {
-    const { caller, times, select } = this.#options;
-    const { unlimitedStore, coordinator } = this.#deps;
+  async #findSome(request: UserRequest, keys: string[], results: Results<Found>): Promise<void> {
+    const { caller, select } = this.#options;
+    const { found, errors } = results;
+    const open = new Set(keys);
     for (const [step, level] of this.#levelsFor(request.keyspace).entries()) {
-      const read = { keyspace: request.keyspace.name, keys: keys.filter((key) => !found.has(key)) };
-      if (read.keys.length === 0 || this.#failedLevels.has(level)) continue;
-      const leftMs = times.deadlineMs - coordinator.clock.monotonicMs();
-      const timeoutMs = Math.max(1, Math.floor(leftMs * (step === 0 ? 1 : optionalTimeFraction)));
-      const result = await unlimitedStore
-        .getMany({ tenant: caller.tenant }, read, { level, timeoutMs }, { bypassesCache: true })
-        .catch((error: unknown) => {
-          if (step === 0 || !isOutOfReach(error)) throw error;
-          this.#failedLevels.add(level);
-        });
-      if (!result) continue;
-      const existing = result.entries.filter(({ live }) => live.length > 0);
+      if (open.size === 0 || this.#slowLevels.has(level)) continue;
+      const options = { level, isOptional: step > 0 };
+      const entries = await this.#read(request.keyspace.name, [...open], options, errors);
+      const existing = entries.filter(({ live }) => live.length > 0);
       await request.checkEach(existing, (entry) => {
         const isVisible = caller.role !== 'USER' || request.allows('READ', entry);
         if (isVisible) found.set(entry.key, select(entry, request));
         else found.delete(entry.key);
         return isVisible;
       });
-      if (level === 'ALL') return;
+      for (const { key } of entries) if (level === 'ALL' || found.has(key)) open.delete(key);
+      for (const key of open) if (errors.has(key)) open.delete(key);
+    }
+  }
+
+  /** If some keys lack their replicas, it reads each one alone. An optional read leaves out those that it cannot reach. */
+  async #read(
+    keyspace: string,
+    keys: readonly string[],
+    step: { readonly level: LevelName; readonly isOptional: boolean },
+    errors: Results<Found>['errors'],
+  ): Promise<readonly Entry[]> {
+    const { level, isOptional } = step;
+    const { caller, times } = this.#options;
+    const { unlimitedStore, coordinator } = this.#deps;
+    const leftMs = times.deadlineMs - coordinator.clock.monotonicMs();
+    const timeoutMs = Math.max(1, Math.floor(leftMs * (isOptional ? optionalTimeFraction : 1)));
+    try {
+      const [payer, scope] = [{ tenant: caller.tenant }, { bypassesCache: true }];
+      return (await unlimitedStore.getMany(payer, { keyspace, keys }, { level, timeoutMs }, scope))
+        .entries;
+    } catch (error) {
+      if (!isOutOfReach(error)) throw error;
+      if (error.code === 'QUORUM_UNAVAILABLE' && keys.length > 1)
+        return (
+          await Promise.all(keys.map((key) => this.#read(keyspace, [key], step, errors)))
+        ).flat();
+      if (!isOptional) for (const key of keys) errors.set(key, error);
+      else if (error.code === 'READ_TIMEOUT') this.#slowLevels.add(level);
+      return [];
     }
   }
 
@@ -102,6 +133,6 @@ export class RecordFinder<Found> {
   }
 }
 
-function isOutOfReach(error: unknown): boolean {
+function isOutOfReach(error: unknown): error is StoreError {
   return error instanceof StoreError && ['QUORUM_UNAVAILABLE', 'READ_TIMEOUT'].includes(error.code);
 }
