@@ -16,7 +16,7 @@ import type { Claims } from '../../data/service/unique/claims.ts';
 import { ReadCache, type ReadCacheOptions } from '../../data/service/cache/read-cache.ts';
 import { PurgeGuard } from '../../data/schemas/cascades/purge-guard.ts';
 import { Cluster } from '../../data/metadata/cluster/cluster.ts';
-import { finishCascades } from '../../data/schemas/cascades/finish-cascades.ts';
+import { CascadeFinisher } from '../../data/schemas/cascades/finish-cascades.ts';
 import { createDataStore, type DataStore } from '../../data/service/data-store.ts';
 import type { IndexBuilder, IndexBuildSettings } from '../../data/service/indexes/index-builder.ts';
 import type { IndexManager } from '../../data/service/indexes/index-manager.ts';
@@ -227,7 +227,7 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
     ...indexing,
     cache,
     onIndexBuilding,
-    finishCascades: (parent, deadlineMs) => finishCascades({ ...deps, store }, parent, deadlineMs),
+    createFinisher: () => new CascadeFinisher({ ...deps, store }),
   });
   const sweeper = startSweeper(deps, { ...passive, ...options.transactions });
   return { store, directory, signer, timeouts, ...indexing, jobs, sweeper, intents, cache };

@@ -44,8 +44,7 @@ export interface DataStoreDeps {
   readonly directory: Directory;
   readonly indexes: IndexAdministration;
   readonly onIndexBuilding: FindDeps['onIndexBuilding'];
-  /** Applies a parent's deletion to its remaining children, before a new record takes its ID. */
-  readonly finishCascades: WriterDeps['finishCascades'];
+  readonly createFinisher: WriterDeps['createFinisher'];
   readonly intents: Intents;
   readonly claims: Claims;
   readonly cache: ReadCache;
@@ -85,7 +84,7 @@ export function createDataStore(base: DataStoreDeps): DataStore {
     confirmer,
     marker,
     directory: base.directory,
-    finishCascades: base.finishCascades,
+    createFinisher: base.createFinisher,
   };
   const writeDeps = { ...deps, coordinator, confirmer, holds: new Holds(base.intents, signer) };
   const resolver = new WriteResolver(writeDeps);

@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
 import { failure } from '../../graphql/models/push/support.ts';
 import { geographyOf } from '../../simulation/workloads/regions/geography.ts';
 import { runSeed } from '../../support/seed.ts';
@@ -179,6 +179,41 @@ describe('a parent that is created again', () => {
       expect(await site.records('Pin')).toEqual({ pin: { boardId: null } });
     }),
   );
+
+  test.each([
+    ['transact', 100],
+    ['putMany', 500],
+  ])('by one %s of %d parents inherits no child, and shares the reads', (kind, count) =>
+    withCascades(strict, async (site) => {
+      const { store, directory } = site.at().assembled;
+      const Board = many('b', count, () => ({}));
+      await site.fill({ Board, Card: many('c', 20, (at) => ({ boardId: `b${at * 5}` })) });
+      for (const loop of site.loops) loop.stop();
+      const writesOf = (more) => Object.keys(Board).map((key) => ({ ...board, key, ...more }));
+      // The deletions of one transaction have the same write ID.
+      for (const writes = writesOf({ kind: 'delete' }); writes.length > 0;)
+        await store.transact(caller, { checks: [], writes: writes.splice(0, 50) }, {});
+      const listings = jest.spyOn(directory, 'list');
+      const writes = writesOf({ kind: 'put' });
+      await store[kind](caller, { checks: [], writes, keyspace: 'Board', items: writes }, {});
+      expect([await site.records('Board'), await site.keys('Card')]).toEqual([
+        many('b', count, () => ({ name: 'again' })),
+        [],
+      ]);
+      expect(listings.mock.calls.length).toBeLessThan(count / 10);
+    }),
+  );
+
+  test('in a batch does not wait for one that has too many children', () =>
+    afterDeletion(boards(), 2_000, async (site) => {
+      await site.fill({ Board: { b: {} }, Card: { small: { boardId: 'b' } } });
+      await site.delete('Board', 'b');
+      const items = ['a', 'b'].map((key) => ({ ...board, key }));
+      const batch = { keyspace: 'Board', items };
+      const { results } = await site.at().store.putMany(caller, batch, { timeoutMs: 400 });
+      expect(results.map(({ error }) => error?.code)).toEqual(['CONTENDED', undefined]);
+      expect(await site.keys('Card')).not.toContain('small');
+    }));
 
   test('keeps the remaining children if it asks to', () =>
     afterDeletion(boards(), 2, async (site) => {

@@ -46,7 +46,7 @@ function withoutAgreement({ store, deps, directory, ...rest }: AssembledStore): 
   const unaware = createDataStore({
     ...rest,
     coordinator: deps,
-    finishCascades: () => Promise.resolve(),
+    createFinisher: () => ({ finish: () => Promise.resolve() }),
     onIndexBuilding: rest.indexBuilder.wake,
     directory: withOverrides(directory, {
       getFresh: () => undefined,

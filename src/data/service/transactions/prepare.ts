@@ -5,6 +5,7 @@ import { StoreError } from '../../../base/errors.ts';
 import { cellOf } from '../../../replication/transactions/committed-view.ts';
 import { nextExpiryMs } from '../cache/sizes.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
+import { withAllDeletions } from '../write/cascade-writes.ts';
 import type { Attempt } from './attempt.ts';
 import { majorityPlanFor, readChosen } from './chosen-cell.ts';
 import { evaluateInOrder } from './in-order.ts';
@@ -113,8 +114,8 @@ function valuesOf<T>(results: readonly PromiseSettledResult<T>[]): readonly T[] 
     if (result.status === 'fulfilled') values.push(result.value);
     else errors.push(result.reason);
   }
-  if (errors.length > 0) throw errors.toSorted((a, b) => rankOf(a) - rankOf(b))[0];
-  return values;
+  if (errors.length === 0) return values;
+  throw withAllDeletions(errors.toSorted((a, b) => rankOf(a) - rankOf(b))[0], errors);
 }
 
 function rankOf(error: unknown): number {

@@ -31,7 +31,7 @@ export async function transact(
   const result = await withHold(deps, { scope, keys, ticket }, (held) =>
     first && !second
       ? runOnOneKey(held, scope, { ...first, idempotencyKey })
-      : afterCascades(deps.coordinator, scope.resolved.plan, (finishedDeletions) =>
+      : afterCascades(deps.coordinator, scope.resolved, (finishedDeletions) =>
           runOnSeveralKeys(held, scope, { keys, idempotencyKey, finishedDeletions }),
         ),
   ).catch((error: unknown) => {

@@ -8,6 +8,7 @@ import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import { replicateCell } from '../../../replication/coordinator/read/read-covering.ts';
 import { wasAlwaysAbsent } from '../../../replication/coordinator/write/empty-deletions.ts';
+import { refName } from '../../../replication/replica/cell-ref.ts';
 import type { Draft } from '../../../replication/paxos/proposer.ts';
 import { cannot, StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
@@ -19,7 +20,7 @@ import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { mirroredKeyspaces } from '../../metadata/keyspaces/mirrored-keyspaces.ts';
 import { mayHaveModel } from '../../metadata/keyspaces/model-guards.ts';
 import type { Entry } from '../store.ts';
-import type { PreparedWrite } from './prepared-write.ts';
+import type { Finisher, PreparedWrite } from './prepared-write.ts';
 import { hasFreshIds } from '../../models/protected-fields.ts';
 
 type Write = Pick<PreparedWrite, 'keyspace' | 'record' | 'change' | 'protection' | 'isUndecided'>;
@@ -29,7 +30,7 @@ const cascadeTimeFraction = 0.75;
 
 export interface CascadeWriteDeps extends Deps {
   readonly directory: Pick<Directory, 'require' | 'checkWritable' | 'isRecent' | 'list' | 'mirror'>;
-  readonly finishCascades: (parent: Entry, deadlineMs: number) => Promise<void>;
+  readonly createFinisher: () => Finisher;
 }
 
 /** Returns the fields that have `onDelete`. While a push is published, either shape can be the newer one. */
@@ -131,19 +132,31 @@ export function mayMoveAsSibling(write: PreparedWrite, before: Entry): boolean {
   return before.live.some((stored) => findChanged(references, stored.value ?? value, value));
 }
 
-/** Stops a write until `afterCascades` has finished the cascades of the deletion that it would replace. */
-class UnfinishedDeletion extends StoreError {
+/** A key whose deletions a write would replace. */
+interface DeletedKey {
   readonly write: PreparedWrite;
+  /** See `PreparedWrite.finishedDeletions`. */
   readonly deletions: readonly string[];
   /** Undefined if the write's settings do not call its model a parent, but may be outdated. */
   readonly parent: Entry | undefined;
+}
 
-  constructor(write: PreparedWrite, deletions: readonly string[], parent: Entry | undefined) {
+/** Stops a write until `afterCascades` has finished the cascades of the deletions that it would replace. */
+class UnfinishedDeletion extends StoreError {
+  readonly keys: readonly DeletedKey[];
+
+  constructor(keys: readonly DeletedKey[]) {
     super('CONFLICT', 'The record was deleted, and its cascade may still be running.');
-    this.write = write;
-    this.deletions = deletions;
-    this.parent = parent;
+    this.keys = keys;
   }
+}
+
+/** Returns a transaction's error, with the deleted parents of all its keys if it reports one. */
+export function withAllDeletions(error: unknown, all: readonly unknown[]): unknown {
+  if (!(error instanceof UnfinishedDeletion)) return error;
+  return new UnfinishedDeletion(
+    all.flatMap((one) => (one instanceof UnfinishedDeletion ? one.keys : [])),
+  );
 }
 
 /** Returns an error if the write would create a parent that could inherit the children of a deleted one. */
@@ -170,10 +183,12 @@ function checkDeletions(write: PreparedWrite, cell: Cell, parent?: Entry): Store
   const { change, keepChildren, finishedDeletions } = write;
   const isDeletion = change.value === null && !Array.isArray(change.merging?.edits);
   if ((isDeletion && !write.record?.upsert) || keepChildren) return undefined;
-  const deletions = unreplacedVersions(cell).flatMap(({ value, writeId }) =>
-    value === null && !finishedDeletions?.includes(writeId) ? writeId : [],
-  );
-  return deletions.length > 0 ? new UnfinishedDeletion(write, deletions, parent) : undefined;
+  const deletions = unreplacedVersions(cell)
+    .flatMap(({ value, writeId }) =>
+      value === null ? `${refName(write.key.ref)}\0${writeId}` : [],
+    )
+    .filter((deletion) => !finishedDeletions?.includes(deletion));
+  return deletions.length > 0 ? new UnfinishedDeletion([{ write, deletions, parent }]) : undefined;
 }
 
 /** Throws unless the keyspace is still no parent. An older release did not mark parents, so the links are checked too. */
@@ -197,12 +212,12 @@ async function checkNotParent(deps: CascadeWriteDeps, known: Keyspace, plan: Pla
 }
 
 /**
- * Runs a write or a transaction. If it meets a deleted parent, finishes that deletion's cascades, and runs it again with
- * the deletion's write ID. Throws CONTENDED if the plan leaves too little time.
+ * Runs a write or a transaction. If it meets deleted parents, finishes their cascades, and runs it again with those
+ * deletions. Throws CONTENDED if the plan leaves too little time.
  */
 export async function afterCascades<T>(
   deps: CascadeWriteDeps,
-  plan: Plan,
+  { plan, finisher }: Pick<PreparedWrite, 'plan' | 'finisher'>,
   run: (finishedDeletions: readonly string[]) => Promise<T>,
 ): Promise<T> {
   for (let finished: readonly string[] = []; ;) {
@@ -210,15 +225,23 @@ export async function afterCascades<T>(
       return await run(finished);
     } catch (error) {
       if (!(error instanceof UnfinishedDeletion)) throw error;
-      const { write, deletions, parent } = error;
-      if (parent) {
-        // The round may have found the deletion on one replica, which the cascade's own majority could miss.
-        const cell = ordinaryPart(parent.cell);
-        if (cell.siblings.length > 0) await replicateCell(deps, write.key, { plan, cell });
-        const nowMs = deps.clock.monotonicMs();
-        await deps.finishCascades(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
-      } else await checkNotParent(deps, write.keyspace, plan);
-      finished = [...finished, ...deletions];
+      const shared = finisher ?? deps.createFinisher();
+      await Promise.all(error.keys.map((key) => finishDeletion(deps, key, plan, shared)));
+      finished = [...finished, ...error.keys.flatMap(({ deletions }) => deletions)];
     }
   }
+}
+
+async function finishDeletion(
+  deps: CascadeWriteDeps,
+  { write, parent }: DeletedKey,
+  plan: Plan,
+  finisher: Finisher,
+): Promise<void> {
+  if (!parent) return checkNotParent(deps, write.keyspace, plan);
+  // The round may have found the deletion on one replica, which the cascade's own majority could miss.
+  const cell = ordinaryPart(parent.cell);
+  if (cell.siblings.length > 0) await replicateCell(deps, write.key, { plan, cell });
+  const nowMs = deps.clock.monotonicMs();
+  await finisher.finish(parent, nowMs + (plan.deadlineMs - nowMs) * cascadeTimeFraction);
 }

@@ -25,7 +25,12 @@ import type {
   StoreWriteResult,
 } from '../store.ts';
 import type { WriterDeps } from './by-consensus.ts';
-import { prepareWrite, verifyExpectation, type PrepareWriteDeps } from './prepared-write.ts';
+import {
+  prepareWrite,
+  verifyExpectation,
+  type BatchParts,
+  type PrepareWriteDeps,
+} from './prepared-write.ts';
 import { writeVersion } from './writer.ts';
 
 /** The consensus of `coordinator` must wait for intents. */
@@ -72,12 +77,15 @@ export async function writeMany(
   const keys = items.map(({ key }) => key);
   const scope = await requests.start(call, keyspace, { path: 'write', keys, startsSession });
   let { session } = scope;
-  const absentKeys = new AbsentKeys(deps.coordinator);
+  const shared = {
+    absentKeys: new AbsentKeys(deps.coordinator),
+    finisher: deps.coordinator.createFinisher(),
+  };
   const run = async (item: PutManyArguments['items'][number]): Promise<BatchItemResult> => {
     const { key } = item;
     const write = writeOfItem(keyspace, item);
     try {
-      const { result, addTo } = await apply(deps, scope, write, absentKeys);
+      const { result, addTo } = await apply(deps, scope, write, shared);
       session = addTo(session);
       return { key, result: requests.finish(scope, session, result) };
     } catch (error) {
@@ -114,7 +122,7 @@ async function apply(
   deps: KeyWriteDeps,
   requested: RequestScope,
   write: Write,
-  absentKeys?: AbsentKeys,
+  shared?: BatchParts,
 ): Promise<{ result: Omit<StoreWriteResult, 'session'>; addTo: (session: Session) => Session }> {
   const { keyspace, caller } = requested;
   const prepared = prepareWrite(deps, requested, {
@@ -122,7 +130,8 @@ async function apply(
     value: write.kind === 'put' ? checkValue(keyspace, write.value) : null,
     edits: write.kind === 'update' ? checkEdits(keyspace, write) : undefined,
     fingerprintExtras: [],
-    absentKeys,
+    absentKeys: shared?.absentKeys,
+    finisher: shared?.finisher,
   });
   const writing = writeVersion(deps.coordinator, prepared);
   const written = await deps.cache.invalidateAfter(writing, caller, [write]);

@@ -40,6 +40,7 @@ import { dependenciesOf, floorOf, quorumOf, type Session } from '../sessions/ses
 import { mayKnowOrdinaryWrite, readBeforeWrite } from '../sessions/read-before-write.ts';
 import type {
   CompareAndSetArguments,
+  Entry,
   Expectation,
   KeyRef,
   WriteGuard,
@@ -78,7 +79,7 @@ export interface PreparedWrite {
   readonly expect?: VerifiedExpectation | undefined;
   /** See `CompareAndSetArguments.keepChildren`. */
   readonly keepChildren?: boolean | undefined;
-  /** The write IDs of the key's deletions whose cascades are known to have finished. */
+  /** The deletions whose cascades have finished, by key and write ID. A transaction gives all its keys the same ID. */
   readonly finishedDeletions?: readonly string[] | undefined;
   /** Set for a typed mutation. */
   readonly record: PreparedRecord | undefined;
@@ -92,6 +93,8 @@ export interface PreparedWrite {
   readonly followsSession: boolean;
   /** Shared by the items of a batch. */
   readonly absentKeys?: AbsentKeys | undefined;
+  /** Shared by the items of a batch. */
+  readonly finisher?: Finisher | undefined;
   /** Reads the key at the write's level, with its session's guarantees. */
   readonly readCurrent: () => Promise<Cell>;
 }
@@ -130,7 +133,15 @@ export interface PrepareWriteDeps {
   readonly reader: Reader;
 }
 
-interface WriteRequest extends Pick<PreparedWrite, 'absentKeys'> {
+/** Applies a parent's deletion to its remaining children, before a new record takes its ID. */
+export interface Finisher {
+  finish(parent: Entry, deadlineMs: number): Promise<void>;
+}
+
+/** What the items of a batch have in common. */
+export type BatchParts = Pick<PreparedWrite, 'absentKeys' | 'finisher'>;
+
+interface WriteRequest extends BatchParts {
   readonly args: KeyRef & WriteOptions;
   /** The exact JSON text, or null for a deletion. */
   readonly value: string | null;
@@ -205,6 +216,7 @@ export function prepareWrite(
     checkLists: plainCheck,
     references: referenceCheckOf(scope, { key: placed, plan, value, edits, record: args.record }),
     absentKeys: request.absentKeys,
+    finisher: request.finisher,
     followsSession: mayKnowOrdinaryWrite(scope, key),
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,

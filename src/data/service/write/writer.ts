@@ -23,7 +23,7 @@ export function writeVersion(deps: WriterDeps, write: PreparedWrite): Promise<Ap
 
 function writeAfterCascades(deps: WriterDeps, write: PreparedWrite): Promise<AppliedWrite> {
   if (!mayBeReusableParent(write)) return writeByRoute(deps, write);
-  return afterCascades(deps, write.plan, (finishedDeletions) =>
+  return afterCascades(deps, write, (finishedDeletions) =>
     writeByRoute(deps, withInheritanceCheck({ ...write, finishedDeletions })),
   );
 }
