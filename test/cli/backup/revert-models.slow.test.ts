@@ -252,8 +252,10 @@ test('deleted parents that refer to each other come back, without a moment in wh
   const file = await backUp();
   await write('Folder', { ring1: null });
   await until(async () => expect(await readRing()).toEqual([{}, {}]));
+  const args = '--keyspace Folder --key ring1 --with-children';
+  expect((await revert(file, `${args} --dry-run`)).counts).toEqual({ restored: 3 });
   const { counts } = await intercepting(/compareAndSet/, thenOutwaitCascades('Folder'), () =>
-    revert(file, '--keyspace Folder --key ring1 --with-children'),
+    revert(file, args),
   );
   expect([counts, await readRing()]).toEqual([{ restored: 3 }, saved]);
 });
@@ -269,7 +271,9 @@ test.each(['', ' --allow-orphans'])(
     const file = await backUp();
     await write('Mate', { [`${name}0`]: null });
     await until(async () => expect(await read('Mate', name)).toEqual({}));
-    const revertRing = () => revert(file, `--keyspace Mate --prefix ${name}${option}`);
+    const revertRing = (more = '') =>
+      revert(file, `--keyspace Mate --prefix ${name}${option}${more}`);
+    expect((await revertRing(' --dry-run')).counts).toEqual({ restored: 3 });
 
     const overtaken = await intercepting(/compareAndSet/, thenOutwaitCascades('Mate'), revertRing);
     expect([overtaken.code, overtaken.counts]).toEqual([4, { conflicts: 3 }]);

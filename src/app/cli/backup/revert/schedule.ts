@@ -142,7 +142,8 @@ export class Schedule {
 
   /** Writes a change again, with the references that it has left null, unless the record has changed since. */
   async #complete(change: PlannedChange, draft: PlannedChange): Promise<Setback | undefined> {
-    const { targets } = this.#options;
+    const { targets, isDryRun } = this.#options;
+    if (isDryRun) return undefined;
     const target = await targets.get(change.keyspace);
     const state = (await targets.read(target, [change.key]))(change.key);
     const stored = storedVersions(state);
