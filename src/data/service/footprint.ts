@@ -1,6 +1,6 @@
 import { StoreError } from '../../base/errors.ts';
 
-/** What one GraphQL operation holds of the gateway's byte budget, across all its fields. */
+/** The part of the gateway's byte budget that one GraphQL operation holds, across all its fields. */
 export interface Footprint {
   bytes: number;
 }

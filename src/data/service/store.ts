@@ -57,7 +57,7 @@ export interface Caller {
   readonly keyspaces?: readonly string[] | undefined;
 }
 
-/** What the caller asked for. An omitted level defaults to the keyspace's. */
+/** The caller's choices. An omitted level defaults to the keyspace's. */
 export interface ConsistencyOptions {
   readonly level?: LevelName | undefined;
   /** R or W as a number, instead of a level. */
@@ -68,7 +68,7 @@ export interface ConsistencyOptions {
   readonly maxStalenessMs?: number | undefined;
 }
 
-/** What a request inherits from the operation that sends it, and passes on to the requests that carry it out. */
+/** The settings that a request inherits from the operation that sends it, and passes on to the requests that carry it out. */
 export interface OperationScope {
   /** The part of the timeout that passed before the operation executed. Use `withTimeLeft` to replace the timeout. */
   readonly waitedMs?: number | undefined;

@@ -12,7 +12,7 @@ import type { CascadeDeps } from './reads.ts';
 interface Waiting {
   readonly parent: Entry;
   readonly deadlineMs: number;
-  /** What is left to do, by the ID of a link. Null means that the link is finished. */
+  /** The next task of each link, by its ID. Null means that the link is finished. */
   readonly tasks: Map<string, Task | null>;
   /** False if a step has failed. */
   readonly isFinished: PromiseWithResolvers<boolean>;

@@ -138,7 +138,7 @@ export interface Finisher {
   finish(parent: Entry, deadlineMs: number): Promise<void>;
 }
 
-/** What the items of a batch have in common. */
+/** The helpers that the items of a batch share. */
 export type BatchParts = Pick<PreparedWrite, 'absentKeys' | 'finisher'>;
 
 interface WriteRequest extends BatchParts {

@@ -271,7 +271,7 @@ function incomplete({ result }: Setback, isRace = false): Setback {
   };
 }
 
-/** The cascade that has reached one record of a cycle goes on to the others. */
+/** A cascade that has deleted one record of a cycle will delete the others too. */
 function shareSetback(
   changes: Group['changes'],
   setbacks: Map<PlannedChange, Setback | undefined>,

@@ -23,7 +23,7 @@ export interface Group {
   readonly cleared?: ReadonlyMap<string, readonly string[]>;
   /**
    * Set if a change must be written while its parent is deleted, and so races with a cascade. `cleared` then lists it
-   * too. Its second write either finds it deleted, or fails the condition of a deletion that is under way.
+   * too. Its second write either finds it deleted, or fails the condition of a deletion that is in progress.
    */
   readonly isRace?: boolean;
 }
