@@ -16,6 +16,11 @@ const columns: readonly Column<Job>[] = [
     isNumber: true,
     cell: ({ processed }) => (processed === null ? '' : formatCount(processed)),
   },
+  {
+    title: 'Backlog',
+    isNumber: true,
+    cell: ({ backlog }) => (backlog === null ? '' : formatCount(backlog)),
+  },
   { title: 'Obstacle', cell: ({ obstacle }) => obstacle ?? 'None' },
 ];
 

@@ -1,4 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { summarizeWrites } from '../../../src/data/models/write-summary.ts';
 import { linkTo } from '../shell/route.ts';
 import { plural } from '../ui/format.ts';
 import { UserText } from '../ui/user-text.tsx';
@@ -6,6 +7,7 @@ import type { Changes, Outcome, Problem } from './push-schema.ts';
 import { WritePlans } from './write-plans.tsx';
 
 interface PushOutcomeProps {
+  readonly tenant: string;
   readonly outcome: Outcome | undefined;
   readonly isRunning: boolean;
   readonly onPush: (accepted: Changes) => void;
@@ -41,20 +43,24 @@ export function PushOutcome(props: PushOutcomeProps) {
   );
 }
 
-function Plan({ changes, isRevised, isRunning, onPush }: PropsFor<'plan'>) {
+function Plan({ tenant, changes, isRevised, isRunning, onPush }: PropsFor<'plan'>) {
   const [isConfirmed, setConfirmed] = useState(false);
   const breaking = changes.filter((change) => change.breaking).length;
   if (changes.length === 0) return <h3>The schema is up to date</h3>;
   return (
     <>
       <h3>{plural(changes.length, 'change')}</h3>
+      <p class="muted">
+        For tenant {tenant} at {location.origin}
+      </p>
       {isRevised && (
         <p class="caution">Nothing was pushed, because the plan has changed since the preview.</p>
       )}
       <ul class="push-list scrolls" aria-label="Changes" tabIndex={0}>
         {changes.map((change, index) => (
           <li key={index}>
-            {change.breaking && <span class="state bad">Breaking</span>} {change.description}
+            {change.breaking && <span class="state bad">Breaking</span>}{' '}
+            <UserText>{change.description}</UserText>
           </li>
         ))}
       </ul>
@@ -84,11 +90,11 @@ function Plan({ changes, isRevised, isRunning, onPush }: PropsFor<'plan'>) {
 }
 
 function PlannedWrites({ changes, writes }: PropsFor<'plan'>) {
-  if (changes.length === 0 || !writes?.writes.length) return null;
+  if (changes.length === 0 || !writes || summarizeWrites(writes).size === 0) return null;
   return (
     <>
-      <h3>Writes after the push</h3>
-      <WritePlans label="Writes after the push" plans={writes} />
+      <h3>Writes that change</h3>
+      <WritePlans label="Writes that change" plans={writes} />
     </>
   );
 }

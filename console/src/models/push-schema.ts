@@ -1,10 +1,11 @@
 import { isEmptySchema } from '../../../src/data/models/empty-schema.ts';
 import type { SchemaProblem } from '../../../src/data/models/model.ts';
-import type { WriteLines } from '../../../src/data/models/write-summary.ts';
+import { changedWrites, type WriteLines } from '../../../src/data/models/write-summary.ts';
 import { isUncertain, RequestError, type Send } from '../api/client.ts';
 import {
   PushedSchemaDocument,
   PushSchemaDocument,
+  WritePlansDocument,
   type PushSchemaMutation,
 } from '../api/operations.generated.ts';
 
@@ -30,6 +31,7 @@ export type Outcome =
       readonly kind: 'plan';
       readonly changes: Changes;
       readonly warnings?: readonly Problem[];
+      /** Only the levels that change. */
       readonly writes?: WriteLines;
       readonly isRevised?: true;
     }
@@ -71,11 +73,10 @@ async function sendPush(
   try {
     const variables = { sdl, expectedVersion, ...options, ...(fromVersion && { fromVersion }) };
     const response = await send(PushSchemaDocument, variables);
-    const { version, changes, warnings, building, preparing, writes, upserts, cutOffLookups } =
-      response.pushSchema;
-    if (options.dryRun)
-      return { kind: 'plan', changes, warnings, writes: { writes, upserts, cutOffLookups } };
-    return { kind: 'pushed', schema: { version, sdl }, building, preparing };
+    const { version, changes, warnings, building, preparing } = response.pushSchema;
+    if (!options.dryRun) return { kind: 'pushed', schema: { version, sdl }, building, preparing };
+    const before = version === 0 ? null : (await send(WritePlansDocument, {})).pushedSchema;
+    return { kind: 'plan', changes, warnings, writes: changedWrites(before, response.pushSchema) };
   } catch (error) {
     // An interrupted push is resumed by the gateway, so it must not be reported as refused.
     if (!(error instanceof RequestError) || isUncertain(error)) throw error;

@@ -68,6 +68,7 @@ export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
           </p>
           {editor.error && <ErrorMessage error={editor.error} />}
           <PushOutcome
+            tenant={tenant}
             outcome={outcome}
             isRunning={editor.isRunning}
             onPush={editor.push}

@@ -1,4 +1,5 @@
 /** Compiles `@belongsTo(onDelete:)`. See docs/internals/cascades.md for the reasons behind each refusal. */
+import { withArticle } from '../../base/runtime/plural.ts';
 import type { Cascade, Field, Model, RecordShape } from '../../data/models/model.ts';
 import { parseCondition, tiesIdToUser } from '../../data/rules/condition.ts';
 import { recordReadsOf } from '../../data/rules/record-reads.ts';
@@ -126,7 +127,7 @@ function checkIds({ child, parent, action }: Reference): Refusal | undefined {
   )
     return undefined;
   return {
-    reason: `a user could create a ${parent.name} with the ID that someone else's ${child.name} refers to, and then delete it`,
+    reason: `a user could create ${withArticle(parent.name)} with the ID that someone else's ${child.name} refers to, and then delete it`,
     hint: derivedFrom
       ? `Derive the ID of ${parent.name} from a @createdBy field too, or remove "from".`
       : `Write "id: ID! @generated" in ${parent.name}, or add id == auth.sub to its rules for CREATE.`,

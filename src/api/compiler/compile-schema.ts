@@ -89,7 +89,7 @@ export function* compileInSteps(
         const compiled = keepNames(withTakenNames(models, api), naming.storedNames, previous);
         checkRestoredFields(models, { previous: earlier, declarations, problems });
         const warnings = new Problems(source);
-        reportTakenNames(compiled, { baseSchema, declarations, problems, warnings });
+        reportTakenNames(compiled, { baseSchema, declarations, previous, problems, warnings });
         if (problems.list().length === 0 && checkCompiledSize(compiled, problems)) {
           warnOfRules(declared, declarations, warnings, problems);
           warnOfPatterns(declarations, warnings);

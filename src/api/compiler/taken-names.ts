@@ -27,17 +27,22 @@ export function withTakenNames(
 interface Deps {
   readonly baseSchema: GraphQLSchema;
   readonly declarations: Declarations;
+  readonly previous: CompiledSchema | undefined;
   readonly problems: Problems;
   readonly warnings: Problems;
 }
 
-/** Warns of each name that differs from the usual one, and refuses a prefixed name that the operator has taken. */
+/** Warns of each name that newly differs from the usual one, and refuses a prefixed name that the operator has taken. */
 export function reportTakenNames(compiled: CompiledSchema, deps: Deps): void {
-  const { baseSchema, declarations, problems, warnings } = deps;
+  const { baseSchema, declarations, previous, problems, warnings } = deps;
   if (!compiled.takesReservedNames) return;
+  const known = new Set([
+    ...(previous ? prefixesOf(previous).byType.keys() : []),
+    ...Object.keys(previous?.models[0]?.names.yielded ?? {}),
+  ]);
   const warn = (type: string, message: string, hint: string): void => {
     const declared = declarations.objects.get(type) ?? declarations.enums.get(type);
-    if (warnings.count < schemaLimits.problems)
+    if (!known.has(type) && warnings.count < schemaLimits.problems)
       warnings.add(declared?.node.name ?? 0, message, hint);
   };
   const { byType, names } = prefixesOf(compiled);

@@ -17,7 +17,7 @@ import type { Principal } from '../../security/tenancy/principal.ts';
 import { mutationTarget } from './audit-target.ts';
 import { orUndefined } from './resolvers/arguments.ts';
 import type { DocumentAdmission } from './documents/document-admission.ts';
-import { isUnderCustomField } from './extensions/custom-fields.ts';
+import { isAddedField, isUnderCustomField } from './extensions/custom-fields.ts';
 import type { FieldRule } from './field-rules.ts';
 import type { RequestContext, Services } from './request-context.ts';
 import type { QueryResolvers, Resolvers } from './resolver-types.generated.ts';
@@ -89,7 +89,9 @@ export function recordRejections(
       ([name, value]) => targetExtensions.includes(name) && typeof value === 'string',
     );
     // A custom resolver can build its messages and keys from secret arguments.
-    const target = isUnderCustomField({ document, operationName, base }, path)
+    const isCustom =
+      isUnderCustomField({ document, operationName, base }, path) || isAddedField(base, nodes?.[0]);
+    const target = isCustom
       ? { reason: 'A custom field refused the request.' }
       : { reason: message, ...(Object.fromEntries(named) as Record<string, string>) };
     audit.recordRejection(principal, { action, target, outcome: String(code) });

@@ -126,6 +126,9 @@ export type Field = GraphQLField<unknown, unknown>;
 /** The key of a field's rule in its `extensions`, which survive when a plugin copies the schema. Null means no rule. */
 export const ruleExtension = 'quorateAccess';
 
+/** Marks the custom fields that a tenant's schema adds to the gateway's, in their `extensions`. */
+export const customExtension = 'quorateCustom';
+
 /** Returns a field's rule. Its own comes first, because a tenant's field can have the name of a built-in one. */
 export function ruleOfField(type: string, field: Field): FieldRule | undefined {
   const own = field.extensions[ruleExtension] as FieldRule | null | undefined;

@@ -21,7 +21,7 @@ import {
   type RecordOutcome,
 } from './audit.ts';
 import { codeOf, toResolverError } from './extensions/resolver-errors.ts';
-import { canSelect, ruleOfField, type FieldRule } from './field-rules.ts';
+import { canSelect, ruleOfField, type Field, type FieldRule } from './field-rules.ts';
 import { checkOutsideTransaction } from './models/writes/transaction-directive.ts';
 import { namedKeyspaces } from './named-keyspaces.ts';
 import type { RequestContext } from './request-context.ts';
@@ -35,45 +35,44 @@ import { recordSession } from './resolvers/sessions.ts';
  * Wrapping the schema instead of each resolver means that a new root field is denied until it has a rule.
  */
 export function guardFields(schema: GraphQLSchema): GraphQLSchema {
-  const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
-  for (const root of roots) if (root) guardRoot(root);
-  for (const type of Object.values(schema.getTypeMap()))
-    if (isObjectType(type) && !roots.includes(type)) guardNestedFields(type);
+  for (const type of Object.values(schema.getTypeMap()).filter(isObjectType))
+    for (const field of Object.values(type.getFields())) guardField(schema, type, field);
   return schema;
 }
 
-function guardRoot(root: GraphQLObjectType): void {
-  for (const field of Object.values(root.getFields())) {
-    const rule = ruleOfField(root.name, field);
-    const guard = (resolve: unknown): Resolver =>
-      tracedField(
-        root.name,
-        rule?.custom
-          ? guardCustomResolver(resolve as Resolver, rule)
-          : guardResolver(resolve as Resolver, rule),
-        rule?.keyspace,
-      );
-    if (field.subscribe) field.subscribe = guard(field.subscribe);
-    else field.resolve = guard(field.resolve ?? defaultFieldResolver);
-  }
+export function guardField(schema: GraphQLSchema, type: GraphQLObjectType, field: Field): void {
+  const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
+  const rule = ruleOfField(type.name, field);
+  if (roots.includes(type)) guardRootField(type.name, field, rule);
+  else if (rule) guardNestedField(field, rule);
+}
+
+function guardRootField(root: string, field: Field, rule: FieldRule | undefined): void {
+  const guard = (resolve: unknown) =>
+    tracedField(
+      root,
+      rule?.custom
+        ? guardCustomResolver(resolve as Resolver, rule)
+        : guardResolver(resolve as Resolver, rule),
+      rule?.keyspace,
+    ) as typeof defaultFieldResolver;
+  if (field.subscribe) field.subscribe = guard(field.subscribe);
+  else field.resolve = guard(field.resolve ?? defaultFieldResolver);
 }
 
 /** Adds only authorization; the root field already records metrics. */
-function guardNestedFields(type: GraphQLObjectType): void {
-  for (const field of Object.values(type.getFields())) {
-    const rule = ruleOfField(type.name, field);
-    if (!rule) continue;
-    const resolve = (field.resolve ?? defaultFieldResolver) as Resolver;
-    field.resolve = ((source, args, context, info) => {
-      try {
-        authorize(rule, args, { context, info });
-      } catch (error) {
-        // Under a custom mutation, the root resolver has already run.
-        throw rule.custom ? toResolverError(error, info) : error;
-      }
-      return resolve(source, args, context, info);
-    }) satisfies Resolver;
-  }
+function guardNestedField(field: Field, rule: FieldRule): void {
+  const resolve = (field.resolve ?? defaultFieldResolver) as Resolver;
+  const guarded: Resolver = (source, args, context, info) => {
+    try {
+      authorize(rule, args, { context, info });
+    } catch (error) {
+      // Under a custom mutation, the root resolver has already run.
+      throw rule.custom ? toResolverError(error, info) : error;
+    }
+    return resolve(source, args, context, info);
+  };
+  field.resolve = guarded as typeof defaultFieldResolver;
 }
 
 /** Wraps a root resolver, which receives the field's `Call` as its root value. */

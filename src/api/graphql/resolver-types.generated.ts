@@ -1706,6 +1706,7 @@ export type _SchemaPushVersion = {
 
 export type _TenantJob = {
   readonly __typename?: '_TenantJob';
+  readonly backlog?: Maybe<Scalars['Float']['output']>;
   readonly description: Scalars['String']['output'];
   readonly id: Scalars['String']['output'];
   readonly keyspaces: ReadonlyArray<Scalars['String']['output']>;
@@ -1718,7 +1719,8 @@ export type _TenantJob = {
 export type _TenantJobKind =
   | 'CASCADE'
   | 'INDEX_BUILD'
-  | 'SCHEMA_PUSH';
+  | 'SCHEMA_PUSH'
+  | 'TRIGGER';
 
 export type _TenantStorage = {
   readonly __typename?: '_TenantStorage';
@@ -2921,6 +2923,7 @@ export type _SchemaPushVersionResolvers<ContextType = RequestContext, ParentType
 };
 
 export type _TenantJobResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_TenantJob'] = ResolversParentTypes['_TenantJob']> = {
+  backlog?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   description?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   id?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   keyspaces?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;

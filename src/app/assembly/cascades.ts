@@ -1,8 +1,9 @@
 import type { ChangeSource } from '../../replication/replica/change-source.ts';
 import type { Loop } from '../../base/runtime/loop.ts';
-import { CascadeFollower } from '../../data/schemas/cascades/cascade-follower.ts';
+import { createCascadeFollower } from '../../data/schemas/cascades/cascade-follower.ts';
 import { CascadeJobs } from '../../data/schemas/cascades/cascade-jobs.ts';
 import { CascadeRecords } from '../../data/schemas/cascades/cascade-records.ts';
+import type { LogFollower } from '../../data/schemas/follower/log-follower.ts';
 import type { AssembledStore } from './store.ts';
 
 export interface CascadeOptions {
@@ -24,7 +25,7 @@ export function startCascades(
     kind.wake();
     onWork?.();
   };
-  const follower: CascadeFollower = new CascadeFollower({ ...deps, sources, onWork: wake });
+  const follower: LogFollower = createCascadeFollower({ ...deps, sources, onWork: wake });
   purgeGuard.onUnfinished = (link, parent) => records.add(link, { deleted: [parent] });
   store.health.listStuckJobs = () => kind.listStuck();
   const loops = [follower.start(), jobs.start(kind)];

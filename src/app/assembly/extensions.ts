@@ -3,14 +3,19 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ConfigError } from '../../base/config/config.ts';
 import { isRecord } from '../../base/config/yaml.ts';
 import type { LoadedExtensions } from '../../api/graphql/extensions/extensions.ts';
+import { describeUnfit, findUnfit } from '../../api/graphql/extensions/models/misfits.ts';
+import type { Services } from '../../api/graphql/request-context.ts';
+import { noModels } from '../../data/models/empty-schema.ts';
 import { createExecutableSchema } from '../../api/graphql/schema.ts';
 
 type Exports = Readonly<Record<string, unknown>>;
 
-const exportNames = ['typeDefs', 'resolvers', 'plugins'] as const;
+/** Reading the schemas of more would cost too much at every start. */
+const maxCheckedTenants = 100;
+const exportNames = ['typeDefs', 'resolvers', 'triggers', 'plugins'] as const;
 
-/** Imports the module that the `extensions` setting names. Every error names the file. */
-export async function importExtensions(file: string): Promise<LoadedExtensions> {
+/** Imports the module that the `extensions` setting names. Another `query` runs it again. Every error names the file. */
+export async function importExtensions(file: string, query = ''): Promise<LoadedExtensions> {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (!stats?.isFile()) {
     const reason = stats ? 'it is not a file' : 'file not found';
@@ -19,7 +24,7 @@ export async function importExtensions(file: string): Promise<LoadedExtensions> 
       `${reason}. The path must include the file name's suffix, such as ".ts".`,
     );
   }
-  const exports = (await import(pathToFileURL(file).href).catch((error: unknown) => {
+  const exports = (await import(pathToFileURL(file).href + query).catch((error: unknown) => {
     throw loadError(file, describeImportError(error), error);
   })) as Exports;
   return toExtensions(selectExports(exports, file), file);
@@ -27,7 +32,7 @@ export async function importExtensions(file: string): Promise<LoadedExtensions> 
 
 /** Checks the types of extensions that come from untyped code. `source` starts each error message. */
 export function toExtensions(
-  { typeDefs, resolvers, plugins }: Exports,
+  { typeDefs, resolvers, triggers, plugins }: Exports,
   source: string,
 ): LoadedExtensions {
   const problems = [
@@ -37,10 +42,11 @@ export function toExtensions(
     ...(resolvers === undefined || [resolvers].flat().every(isRecord)
       ? []
       : ['resolvers: must be an object, such as { Query: { hello: () => "world" } }']),
+    ...findTriggerProblems(triggers),
     ...findPluginProblems(plugins),
   ];
   if (problems.length > 0) throw new ConfigError(problems.map((line) => `${source}: ${line}`));
-  return { typeDefs, resolvers, plugins, source } as LoadedExtensions;
+  return { typeDefs, resolvers, triggers, plugins, source } as LoadedExtensions;
 }
 
 /** Throws if the extensions do not form a valid schema with the built-in one. */
@@ -48,8 +54,37 @@ export function checkSchema(extensions: LoadedExtensions): void {
   createExecutableSchema({ extensions });
 }
 
+/** Logs each field and trigger that no tenant gets, which usually means a misspelled model. */
+export async function warnOfUnusedExtensions(
+  { tenants, schemas, log }: Services,
+  extensions: LoadedExtensions,
+): Promise<void> {
+  const base = createExecutableSchema({ extensions });
+  let unused = findUnfit(base, noModels);
+  const all = unused.length > 0 ? await tenants.tenants.list() : [];
+  if (all.length > maxCheckedTenants) return;
+  for (const { storedName } of all) {
+    const pushed = unused.length > 0 && (await schemas.find(storedName));
+    if (pushed)
+      unused = findUnfit(base, pushed.compiled).filter((one) =>
+        unused.some(({ name }) => name === one.name),
+      );
+  }
+  for (const one of unused) log.warn(`${describeUnfit(one)} No tenant gets it.`);
+}
+
 function isTypeDefs(value: unknown): boolean {
   return typeof value === 'string' || (isRecord(value) && value['kind'] === 'Document');
+}
+
+function findTriggerProblems(triggers: unknown): readonly string[] {
+  if (triggers === undefined) return [];
+  if (!isRecord(triggers))
+    return ['triggers: must be an object, such as { async Comment({ id, record }) {} }'];
+  return Object.entries(triggers).flatMap(([name, handler]) => {
+    if (!/^[A-Z]\w*$/.test(name)) return `triggers.${name}: must have the name of a model`;
+    return typeof handler === 'function' ? [] : `triggers.${name}: must be a function`;
+  });
 }
 
 function findPluginProblems(plugins: unknown): readonly string[] {
@@ -81,7 +116,7 @@ function selectExports(exports: Exports, file: string): Exports {
   if (exportNames.some((name) => all[name] !== undefined)) return all;
   throw loadError(
     file,
-    'it exports none of typeDefs, resolvers and plugins. Export them by name, or in a default export that is an object.',
+    'it exports none of typeDefs, resolvers, triggers and plugins. Export them by name, or in a default export that is an object.',
   );
 }
 

@@ -8,6 +8,8 @@ import { assembleSchemas } from './schemas.ts';
 import { bootstrap, configuredKeyspaces, type Bootstrap } from './bootstrap.ts';
 import { startCascades } from './cascades.ts';
 import { Connections } from './connections.ts';
+import { startTriggers } from './triggers.ts';
+import { createHandlers } from '../../api/graphql/extensions/triggers.ts';
 import { startMarks } from './marks.ts';
 import { Mirrors } from './mirrors.ts';
 import { readinessDetails, whyNotReady } from './readiness.ts';
@@ -17,7 +19,7 @@ import { byteLimitsFor } from '../../security/quotas/gateway-budget.ts';
 import { heapLimitBytes, heapShareBytes } from '../../base/runtime/heap.ts';
 import type { Config } from '../../base/config/config.ts';
 import { openFeed } from './feed.ts';
-import { importExtensions } from './extensions.ts';
+import { importExtensions, warnOfUnusedExtensions } from './extensions.ts';
 import type { GatewayDeps } from '../../api/gateway/gateway-deps.ts';
 import type { LoadedExtensions } from '../../api/graphql/extensions/extensions.ts';
 import { loadDocumentPolicy } from './trusted-documents.ts';
@@ -42,6 +44,8 @@ export interface CoreOptions {
   readonly idle?: IdleOptions;
   /** Default: the module that `config.extensions` names, if any. */
   readonly extensions?: LoadedExtensions | undefined;
+  /** Set if the caller compares the extensions with a schema file, which it pushes after the start. */
+  readonly hasSchemaFile?: boolean | undefined;
 }
 
 /** A gateway without its HTTP layer. The command line and `quorate/server` each add their own. */
@@ -97,14 +101,17 @@ export async function openCore(
   const ready = (): boolean => whyNotReady(readiness) === undefined;
   const { cors, fastLane, httpShortcut } = config;
   const limits = { ...config.limits, ...byteLimitsFor(heapLimitBytes(), config.limits) };
+  const deps = {
+    ...services,
+    ...{ log, metrics, tracing, clock, random, mode, ready, documents, extensions },
+    ...{ limits, corsOrigins: cors.origins, fastLane, httpShortcut },
+    configuredKeyspaces: configuredKeyspaces(config),
+    readinessDetails: () => readinessDetails(readiness),
+  };
+  const handlers = createHandlers(deps, extensions?.triggers);
+  const triggers = startTriggers(assembled, handlers, components.following);
   return {
-    deps: {
-      ...services,
-      ...{ log, metrics, tracing, clock, random, mode, ready, documents, extensions },
-      ...{ limits, corsOrigins: cors.origins, fastLane, httpShortcut },
-      configuredKeyspaces: configuredKeyspaces(config),
-      readinessDetails: () => readinessDetails(readiness),
-    },
+    deps,
     async start() {
       await follower.start();
       await connectReplicas(assembled);
@@ -112,11 +119,16 @@ export async function openCore(
       await assembled.topology?.manager.initialize().catch(() => undefined);
       await mirrors.start();
       bootstrapping = await bootstrap(assembled, services.tenants, config);
+      if (!ready()) return;
+      await triggers?.register();
+      if (extensions && !options.hasSchemaFile)
+        await warnOfUnusedExtensions(deps, extensions).catch(() => undefined);
     },
     unavailableReplicas: () => unavailableReplicas(assembled),
     handOverDuty: () => assembled.topology?.handOverDuty(),
     async close() {
       bootstrapping?.stop();
+      await triggers?.stop();
       await components.close();
       await spans.close();
     },
@@ -162,11 +174,11 @@ function openComponents(
   const mirrors = new Mirrors(assembled, { credentials: tenancy.records, maxCutOffMs });
   const schemas = assembleSchemas(assembled, quotas.checkPush, audit);
   const finishing = schemas.startFinishing();
-  const sources = () => connections.sources;
-  const cascades = startCascades(assembled, { sources, onWork: scheduler.onRequest });
+  const following = { sources: () => connections.sources, onWork: scheduler.onRequest };
+  const cascades = startCascades(assembled, following);
   const marks = startMarks(assembled, tenancy.entries, config);
   return {
-    ...{ assembled, follower, mirrors },
+    ...{ assembled, follower, mirrors, following },
     services: {
       tenants,
       topology,

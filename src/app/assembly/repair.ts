@@ -122,8 +122,8 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     // merged once more.
     isHealthy: ({ id }, keyspace) =>
       cluster.replica(id)?.state === 'UP' && !isMoving(cluster.topology, keyspace),
-    isNeeded: async (ref) =>
-      (await recordGuard.isNeeded(ref)) || (await deps.purgeGuard?.isNeeded(ref)) === true,
+    isNeeded: async (ref, cell) =>
+      (await recordGuard.isNeeded(ref)) || (await deps.purgeGuard?.isNeeded(ref, cell)) === true,
     hasHint: isHinted,
   });
   const trimmer = new RecordTrimmer({

@@ -25,6 +25,7 @@ const loaders: Readonly<Record<CommandName, () => Promise<Command>>> = {
   status: async () => (await import('./maintenance/status.ts')).statusCommand,
   topology: async () => (await import('./admin/topology.ts')).topologyCommand,
   leader: async () => (await import('./admin/leader.ts')).leaderCommand,
+  check: async () => (await import('./schema/check.ts')).checkCommand,
   push: async () => (await import('./schema/push.ts')).pushCommand,
   schema: async () => (await import('./schema/history.ts')).schemaCommand,
   jobs: async () => (await import('./schema/jobs.ts')).jobsCommand,

@@ -1,5 +1,6 @@
 import type { ConfigInput } from '../../base/config/config.ts';
 import type { Extensions } from '../../api/graphql/extensions/extensions.ts';
+import type { AnyModels } from '../../api/graphql/extensions/store/models-api.ts';
 
 export interface EmbeddedOptions {
   /** The number of Postgres servers, from 1 to 16. Default: 3, or the number that `directory` already has. */
@@ -25,7 +26,9 @@ export interface QuorateSettings extends Partial<
   };
 }
 
-export interface QuorateConfig extends QuorateSettings, Extensions {
+export interface QuorateConfig<Schema = AnyModels> extends QuorateSettings, Extensions<Schema> {
+  /** The path or the text of a schema file, which is pushed to `tenant` at startup. */
+  readonly schema?: string | URL | undefined;
   /** Reads the settings from this YAML or JSON file instead. Changes to its `replicas` apply without a restart. */
   readonly configFile?: string | undefined;
   /**
@@ -33,6 +36,6 @@ export interface QuorateConfig extends QuorateSettings, Extensions {
    * OPERATOR. For development and tests only. Default: false.
    */
   readonly embedded?: boolean | EmbeddedOptions | undefined;
-  /** The tenant that `store` acts as. Default: the only tenant that the settings name. */
+  /** The tenant that `store` acts as, and that gets `schema`. Default: the only tenant that the settings name. */
   readonly tenant?: string | undefined;
 }

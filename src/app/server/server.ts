@@ -5,9 +5,22 @@ export { StoreError, type ErrorCode } from '../../base/errors.ts';
 export type { QuorateCaller, QuorateContext } from '../../api/graphql/extensions/context.ts';
 export type {
   Extensions,
+  ModelResolvers,
   QuorateResolver,
   QuorateResolvers,
 } from '../../api/graphql/extensions/extensions.ts';
+export type {
+  BatchResult,
+  ModelStore,
+  QuorateModels,
+  RecordMeta,
+  RecordPage,
+} from '../../api/graphql/extensions/store/models-api.ts';
+export type {
+  QuorateTriggers,
+  RecordChange,
+  TriggerContext,
+} from '../../api/graphql/extensions/triggers.ts';
 export type { ExactNumber } from '../../base/json/exact-values.ts';
 export type {
   AwaitReplicationOptions,

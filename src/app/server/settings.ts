@@ -30,6 +30,9 @@ export const inCode = 'createQuorate';
 const optionsSchema = z.object({
   configFile: z.string().min(1).optional(),
   tenant: nameSchema.optional(),
+  schema: z
+    .union([z.string().min(1), z.instanceof(URL)], 'must be the path or the text of a schema file')
+    .optional(),
   embedded: z
     .preprocess(
       (value) => (typeof value === 'boolean' ? (value ? {} : undefined) : value),
@@ -69,13 +72,14 @@ export interface SettingsSource {
 export function splitInput(input: unknown, env: Environment) {
   if (!isRecord(input))
     throw new ConfigError([`${inCode}: expected an object, such as { embedded: true }`]);
-  const { configFile, tenant, embedded, typeDefs, resolvers, plugins, ...rest } = input;
-  const result = validate(optionsSchema, { configFile, tenant, embedded });
+  const { configFile, tenant, schema, embedded, ...others } = input;
+  const { typeDefs, resolvers, triggers, plugins, ...rest } = others;
+  const result = validate(optionsSchema, { configFile, tenant, schema, embedded });
   if ('problems' in result)
     throw new ConfigError(result.problems.map((problem) => formatProblem(inCode, problem)));
   const { configFile: file } = result.data;
   const settings = withoutUndefined(rest);
-  const extensions = withoutUndefined({ typeDefs, resolvers, plugins });
+  const extensions = withoutUndefined({ typeDefs, resolvers, triggers, plugins });
   if (file !== undefined && Object.keys(settings).length > 0)
     throw new ConfigError(
       Object.keys(settings).map(

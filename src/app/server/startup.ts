@@ -9,6 +9,7 @@ import type { LoadedExtensions } from '../../api/graphql/extensions/extensions.t
 import { defaultReplicationFactor } from '../local-cluster/replica-selection.ts';
 import { type Log, createLog } from '../../base/runtime/log.ts';
 import { planCluster, startCluster } from './embedded.ts';
+import { readSchemaOption, type StartupSchema } from './schema-option.ts';
 import {
   followConfigFile,
   inCode,
@@ -21,6 +22,7 @@ export interface Startup {
   readonly options: CoreOptions;
   /** The candidates for the tenant of `store`. */
   readonly tenants: readonly string[];
+  readonly schema: StartupSchema | undefined;
 }
 
 type Input = ReturnType<typeof splitInput>;
@@ -34,13 +36,22 @@ export async function prepareStartup(
   const input = splitInput(argument, env);
   const { source, embedded, configFile, tenant } = input;
   const choose = (tenants: ReadonlySet<string>) => (tenant === undefined ? [...tenants] : [tenant]);
+  const schemaFor = (tenants: ReadonlySet<string>, extensions: LoadedExtensions | undefined) =>
+    input.schema === undefined
+      ? undefined
+      : {
+          ...readSchemaOption(input.schema, extensions),
+          tenant: onlyTenant(choose(tenants), 'schema'),
+        };
   if (!embedded) {
     const config = toProductionConfig(source, env);
     const extensions = await loadExtensions(input, config);
+    const schema = schemaFor(configuredTenants(config), extensions);
     const readReplicas = configFile === undefined ? undefined : followConfigFile(configFile, env);
     return {
       options: { config, log: openLog(config, env), mode: 'serve', extensions, readReplicas },
       tenants: choose(configuredTenants(config)),
+      schema,
     };
   }
   const selection = planCluster(embedded);
@@ -49,6 +60,7 @@ export async function prepareStartup(
     toEmbeddedConfig(source, { ...cluster, defaultFactor }, env);
   const { config: draft, tenants } = configure(placeholderCluster(selection.members));
   const extensions = await loadExtensions(input, draft);
+  const schema = schemaFor(tenants, extensions);
   await loadDocumentPolicy(draft.documents);
   const log = openLog(draft, env);
   const { config } = configure(await startCluster(embedded, selection, { log, defer }));
@@ -56,7 +68,20 @@ export async function prepareStartup(
   return {
     options: { config, log, mode: 'dev', extensions, initialMembers },
     tenants: choose(tenants),
+    schema,
   };
+}
+
+/** Returns the tenant that `store` or `schema` applies to. */
+export function onlyTenant(tenants: readonly string[], subject: 'store' | 'schema'): string {
+  const [first] = tenants;
+  if (first !== undefined && tenants.length === 1) return first;
+  const examples = tenants.slice(0, 3).join(', ') + (tenants.length > 3 ? ', …' : '');
+  const found = first === undefined ? 'none' : `${tenants.length} (${examples})`;
+  const advice = subject === 'store' ? 'Call storeFor(tenant), or set' : 'Set';
+  throw new Error(
+    `"${subject}" needs exactly one configured tenant; found ${found}. ${advice} the "tenant" option of createQuorate.`,
+  );
 }
 
 async function loadExtensions(

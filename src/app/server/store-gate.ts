@@ -3,8 +3,8 @@ import { isRecord } from '../../base/config/yaml.ts';
 import { StoreError } from '../../base/errors.ts';
 import type { ChangesOptions } from '../../api/graphql/extensions/store/options.ts';
 import type { QuorateStore } from '../../api/graphql/extensions/store/store-api.ts';
-
-type Method = (options: never) => Promise<unknown>;
+import { createTenantStore } from '../../api/graphql/extensions/store/tenant-store.ts';
+import type { Services } from '../../api/graphql/request-context.ts';
 
 /** Ties the stores that application code holds to the lifetime of their Quorate instance. */
 export class StoreGate {
@@ -16,16 +16,16 @@ export class StoreGate {
     setMaxListeners(0, this.#closing.signal);
   }
 
-  guard({ changes, ...methods }: QuorateStore): QuorateStore {
-    const tracked = Object.entries<Method>(methods).map(([name, method]) => [
-      name,
-      (options: never) => this.#track(method, options),
-    ]);
+  storeFor(services: Services, tenant: string): QuorateStore {
+    const store = createTenantStore(services, tenant, (scope) => ({
+      ...scope,
+      run: (call, send) => this.#track(() => scope.run(call, send)),
+    }));
     return {
-      ...(Object.fromEntries(tracked) as typeof methods),
+      ...store,
       changes: (options) => {
         this.#checkOpen();
-        return changes(this.#withSignal(options));
+        return store.changes(this.#withSignal(options));
       },
     };
   }
@@ -40,9 +40,9 @@ export class StoreGate {
     await Promise.allSettled(this.#inFlight);
   }
 
-  async #track(method: Method, options: never): Promise<unknown> {
+  async #track<Result>(send: () => Promise<Result>): Promise<Result> {
     this.#checkOpen();
-    const call = method(options);
+    const call = send();
     this.#inFlight.add(call);
     try {
       return await call;

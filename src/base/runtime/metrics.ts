@@ -196,6 +196,21 @@ function jobMetrics({ counter, gauge }: Pick<Instruments, 'counter' | 'gauge'>) 
       'Writes of onDelete to records, by action and outcome',
       ['action', 'outcome'],
     ),
+    triggerCalls: counter(
+      'quorate_trigger_calls_total',
+      'Calls of triggers, by trigger and outcome: OK or an error code',
+      ['trigger', 'outcome'],
+    ),
+    triggerBacklog: gauge(
+      'quorate_trigger_backlog',
+      'Records that wait for a trigger, on the gateway that runs the triggers',
+      ['trigger'],
+    ),
+    triggerFailures: gauge(
+      'quorate_trigger_failing_records',
+      'Records in that backlog for which the trigger has failed',
+      ['trigger'],
+    ),
     jobAttempts: counter(
       'quorate_job_attempts_total',
       'Attempts to advance index builds, schema pushes and cascades, by kind and outcome',

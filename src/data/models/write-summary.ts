@@ -16,6 +16,27 @@ export interface SummaryRow extends Omit<PlanLine, 'model'> {
   readonly label: string;
 }
 
+/** Returns the lines of a plan that the earlier one lacks. */
+export function changedWrites(
+  before: Partial<WriteLines> | null | undefined,
+  after: Partial<WriteLines>,
+): WriteLines {
+  const textOf = ({ model, operation, summary }: PlanLine & { readonly operation?: string }) =>
+    JSON.stringify([model, operation, summary]);
+  const changed = <Line extends PlanLine>(
+    old: readonly Line[] = [],
+    lines: readonly Line[] = [],
+  ) => {
+    const known = new Set(old.map(textOf));
+    return lines.filter((line) => !known.has(textOf(line)));
+  };
+  return {
+    writes: changed(before?.writes, after.writes),
+    upserts: changed(before?.upserts, after.upserts),
+    cutOffLookups: changed(before?.cutOffLookups, after.cutOffLookups),
+  };
+}
+
 /** Returns the rows of each model, for the CLI and the console. Operations with the same plan share a row. */
 export function summarizeWrites({
   writes,
@@ -32,6 +53,6 @@ export function summarizeWrites({
     rows.set(model, own);
   }
   for (const { model, summary, fix } of cutOffLookups)
-    rows.get(model)?.push({ label: 'rules', summary, fix });
+    rows.set(model, [...(rows.get(model) ?? []), { label: 'rules', summary, fix }]);
   return rows;
 }

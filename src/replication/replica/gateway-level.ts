@@ -47,6 +47,8 @@ export const featureLevels = {
   homes: 12,
   /** The `decodings` of a model's indexes. An older gateway would compute other terms. */
   decodings: 12,
+  /** Triggers. An older gateway would purge a deletion that no handler has seen. */
+  triggers: 12,
 } as const;
 
 export type Feature = keyof typeof featureLevels;

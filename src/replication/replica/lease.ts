@@ -40,6 +40,7 @@ export class Lease<R = Replica, T = number> {
   readonly #options: LeaseOptions<R>;
   readonly #claim: Claim<R, T>;
   #isHeld = false;
+  #validUntilMs = -Infinity;
   #expiresMs = -Infinity;
   #stopRenewing = (): void => undefined;
 
@@ -53,16 +54,24 @@ export class Lease<R = Replica, T = number> {
     return this.#isHeld;
   }
 
+  /** The time for which the last grant is certain to last. */
+  get remainingMs(): number {
+    return this.#isHeld ? this.#validUntilMs - this.#options.clock.monotonicMs() : 0;
+  }
+
   /** Takes or renews the lease. Returns undefined if it is denied; rejects if no replica responds. */
   async acquire(): Promise<Grant<R, T> | undefined> {
     const { clock, leaseMs } = this.#options;
+    const startMs = clock.monotonicMs();
     let grant: Grant<R, T> | undefined;
     try {
       grant = await this.#claimFirst(leaseMs, callTimeoutMs);
     } finally {
       this.#isHeld = grant !== undefined;
     }
-    if (grant) this.#expiresMs = clock.monotonicMs() + leaseMs;
+    if (!grant) return undefined;
+    this.#validUntilMs = startMs + leaseMs;
+    this.#expiresMs = clock.monotonicMs() + leaseMs;
     return grant;
   }
 
@@ -124,8 +133,43 @@ export class Lease<R = Replica, T = number> {
 
 /** Creates the lease for a cluster-wide job. Gateways of all versions must use the same `name`. */
 export function jobLease(name: string, options: LeaseOptions<Replica>): Lease {
+  return new Lease(options, jobClaim(name));
+}
+
+function jobClaim(name: string): Claim<Replica, number> {
   const job = { tenant: '$system', storageName: name, partitions: 1, everyMs: 0 };
-  return new Lease(options, (replica, terms, call) =>
-    replica.claimRepair({ ...job, ...terms }, call),
+  return (replica, terms, call) => replica.claimRepair({ ...job, ...terms }, call);
+}
+
+export interface LeaseQuorum {
+  readonly replicas: readonly Replica[];
+  readonly need: number;
+}
+
+/** Like `jobLease`, but a majority must grant it. Two gateways then do not both have `remainingMs`, even in a partition. */
+export function majorityLease(
+  name: string,
+  { quorum, ...options }: LeaseTerms & { clock: Clock; quorum: () => LeaseQuorum },
+): Lease<LeaseQuorum, true> {
+  const claim = jobClaim(name);
+  return new Lease(
+    { ...options, replicas: () => [quorum()] },
+    ({ replicas, need }, terms, call) => {
+      const { promise, resolve } = Promise.withResolvers<true | undefined>();
+      const granted: Replica[] = [];
+      const claims = replicas.map(async (replica) => {
+        if ((await claim(replica, terms, call)) === undefined) return;
+        if (granted.push(replica) >= need) resolve(true);
+      });
+      void Promise.allSettled(claims).then(async () => {
+        // A minority of grants would only keep other gateways out.
+        const returned = granted.length < need ? granted : [];
+        const ended = { ...terms, leaseMs: 0 };
+        const again = deadlineIn(options.clock, revokeTimeoutMs);
+        await Promise.allSettled(returned.map((replica) => claim(replica, ended, again)));
+        resolve(undefined);
+      });
+      return promise;
+    },
   );
 }

@@ -1,3 +1,4 @@
+import { withArticle } from '../../../base/runtime/plural.ts';
 import { namedTypeOf } from '../../../data/models/field-types.ts';
 import type { Field, Model, Relation } from '../../../data/models/model.ts';
 import {
@@ -57,7 +58,7 @@ export function printRecordTypes(
     ]),
     printType(
       `type ${types.version}`,
-      `One concurrent version of a ${name} record.`,
+      `One concurrent version of ${withArticle(name)} record.`,
       membersOf(stored, outputField),
     ),
     printType(`input ${types.createInput}`, `The fields of a new ${name} record.`, [

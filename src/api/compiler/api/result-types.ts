@@ -1,5 +1,6 @@
+import { withArticle } from '../../../base/runtime/plural.ts';
 import type { Model } from '../../../data/models/model.ts';
-import { besideRecord, typeNameOf, typeNames } from '../../../data/models/names.ts';
+import { besideRecord, typeNameOf, typeNames, upperFirst } from '../../../data/models/names.ts';
 import { generated, member, printDefinition, printType, type Member } from './sdl.ts';
 
 const id = member('id', 'ID!', 'The ID of the record.');
@@ -30,7 +31,7 @@ export function printResultTypes(model: Model): readonly string[] {
     'The record after the write, or null if it is deleted or hidden.',
   );
   return [
-    printType(`type ${types.meta}`, `The stored state of a ${name} record.`, [
+    printType(`type ${types.meta}`, `The stored state of ${withArticle(name)} record.`, [
       member(
         'revision',
         'String!',
@@ -64,17 +65,25 @@ export function printResultTypes(model: Model): readonly string[] {
       receipt,
       session,
     ]),
-    printType(`type ${types.edge}`, `A ${name} record and its position in a list.`, [
-      member(
-        'cursor',
-        generated('Cursor!'),
-        'Pass this as `after` or `before` to page from this record.',
-      ),
-      member('node', name, 'The record. It is null, with an error, if it does not fit the model.'),
-    ]),
+    printType(
+      `type ${types.edge}`,
+      `${upperFirst(withArticle(name))} record and its position in a list.`,
+      [
+        member(
+          'cursor',
+          generated('Cursor!'),
+          'Pass this as `after` or `before` to page from this record.',
+        ),
+        member(
+          'node',
+          name,
+          'The record. It is null, with an error, if it does not fit the model.',
+        ),
+      ],
+    ),
     printType(
       `type ${types.payload}`,
-      `The result of a write to a ${name} record.`,
+      `The result of a write to ${withArticle(name)} record.`,
       aroundRecord(model, written, [
         id,
         written,
@@ -113,12 +122,12 @@ function printEventTypes(model: Model): readonly string[] {
     ),
     printType(
       `type ${types.changed}`,
-      `A ${name} record was created or changed.`,
+      `${upperFirst(withArticle(name))} record was created or changed.`,
       aroundRecord(model, latest, [eventCursor, latest, transactionId, session]),
     ),
     printType(
       `type ${types.left}`,
-      `A ${name} record was deleted or hidden, or no longer matches.`,
+      `${upperFirst(withArticle(name))} record was deleted or hidden, or no longer matches.`,
       [
         eventCursor,
         id,

@@ -1,3 +1,4 @@
+import { withArticle } from '../../../base/runtime/plural.ts';
 import { indexArguments, hasStalenessField } from '../../../data/models/index-arguments.ts';
 import type { Model } from '../../../data/models/model.ts';
 import { indexFields, rootFields, typeNameOf, typeNames } from '../../../data/models/names.ts';
@@ -69,14 +70,14 @@ export function mutationFields(model: Model): readonly Member[] {
   const isLww = model.settings['conflicts'] === 'LAST_WRITE_WINS';
   const race = isLww ? ' Concurrent creations of one ID can all succeed; the last one wins.' : '';
   const update = isLww
-    ? `Replaces a ${name} record, so the input needs every field.`
-    : `Changes a ${name} record.`;
+    ? `Replaces ${withArticle(name)} record, so the input needs every field.`
+    : `Changes ${withArticle(name)} record.`;
   const all = [
     {
       ...member(
         fields.create,
         type,
-        `Creates a ${name} record. Fails with CONFLICT if its ID exists.${race}`,
+        `Creates ${withArticle(name)} record. Fails with CONFLICT if its ID exists.${race}`,
       ),
       args: [
         member('input', `${createInput}!`, 'The new record.'),
@@ -98,7 +99,7 @@ export function mutationFields(model: Model): readonly Member[] {
       ...member(
         fields.delete,
         type,
-        `Deletes a ${name} record. Fails with NOT_FOUND if it does not exist.`,
+        `Deletes ${withArticle(name)} record. Fails with NOT_FOUND if it does not exist.`,
       ),
       args: [id, context, ...writeArguments],
     },

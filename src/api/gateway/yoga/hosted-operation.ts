@@ -51,7 +51,9 @@ export function hostOperation(
   const request = createRequestContext(services, { ...options, variablesSource });
   Object.assign(context, { [operationKey]: operation });
   linkContexts(context as HostContext, request);
-  if (controller) Object.assign(context, createQuorateContext(request, controller.signal));
+  // A host application may have passed its own `models`, a name that earlier releases left free.
+  const own = 'models' in context && { models: context.models };
+  if (controller) Object.assign(context, createQuorateContext(request, controller.signal), own);
   return operation;
 }
 

@@ -14,6 +14,7 @@ import {
   countRelations,
   type RelationCount,
 } from '../models/queries/filter-size.ts';
+import { customExtension } from '../field-rules.ts';
 import { isToMany, pageFields, summaryFields } from '../models/queries/fields.ts';
 import { filteredFields, type Filtered } from '../models/typed-api.ts';
 import { batchFieldsOf } from '../models/writes/write-names.ts';
@@ -111,7 +112,7 @@ export function typedSizing(
       return { length: 1, surcharge: 0, includedIn: unlessAliased(field, 'parent') };
     const definition = fieldOf(schema, parent, name);
     const type = definition && getNamedType(definition.type).name;
-    if (!definition || fieldOf(base, parent, name))
+    if (!definition || definition.extensions[customExtension] || fieldOf(base, parent, name))
       return { ...genericSizing(field, parent, valueOf), type };
     const isPaged = definition.args.some((argument) => argument.name === 'first');
     const length = clamp(lengthOf(field, `${parent}.${name}`, isPaged, valueOf), maxListLength);

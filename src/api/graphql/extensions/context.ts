@@ -2,6 +2,7 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { memoize } from '../../../base/runtime/memoize.ts';
 import { tenantNameOf, type Principal, type Role } from '../../../security/tenancy/principal.ts';
 import type { RequestContext } from '../request-context.ts';
+import type { AnyModels, QuorateModels } from './store/models-api.ts';
 import { stateOf } from './store/operation-state.ts';
 import { createStore } from './store/quorate-store.ts';
 import { RequestScope } from './store/request-scope.ts';
@@ -9,11 +10,13 @@ import { tenantPrincipal } from './store/tenant-store.ts';
 import type { QuorateStore } from './store/store-api.ts';
 
 /** The members that Quorate adds to the GraphQL context of custom resolvers and plugins. */
-export interface QuorateContext {
+export interface QuorateContext<Schema = AnyModels> {
   /** Acts as the caller: with its role, keyspaces, access rules, level, session and quotas. */
-  readonly store: QuorateStore;
+  readonly store: QuorateStore<Schema>;
+  /** The same as `store.models`. */
+  readonly models: QuorateModels<Schema>;
   /** Returns a store for all data of the caller's tenant. It shares the session and quotas of `store`. */
-  readonly asTenant: () => QuorateStore;
+  readonly asTenant: () => QuorateStore<Schema, never>;
   readonly caller: QuorateCaller;
   /** Aborted when the operation ends. */
   readonly signal: AbortSignal;
@@ -33,8 +36,10 @@ export function createQuorateContext(request: RequestContext, signal: AbortSigna
   const { principal } = request;
   const storeFor = (actor: Principal) => createStore(new RequestScope(request, actor, signal));
   let tenantStore: QuorateStore | undefined;
+  const store = storeFor(principal);
   return {
-    store: storeFor(principal),
+    store,
+    models: store.models,
     asTenant: () => (tenantStore ??= storeFor(tenantPrincipal(principal.tenant))),
     caller: callerOf(principal),
     signal,

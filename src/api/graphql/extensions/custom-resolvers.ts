@@ -1,33 +1,42 @@
-import { defaultFieldResolver, type GraphQLFieldResolver } from 'graphql';
+import { defaultFieldResolver, type GraphQLFieldResolver, type GraphQLResolveInfo } from 'graphql';
 import type { Field } from '../field-rules.ts';
 import { rootTypeNames } from '../../compiler/built-in-names.ts';
 import type { Resolver } from '../traced-field.ts';
 import { enterField } from './context.ts';
-import { toFieldResult, toPlainArguments } from './custom-values.ts';
+import type { RequestContext } from '../request-context.ts';
+import { toFieldResult, toPlainArguments, type LoadObject } from './custom-values.ts';
 import { hostContextOf } from './host-context.ts';
 import { toResolverError } from './resolver-errors.ts';
 
 type CustomResolver = GraphQLFieldResolver<unknown, unknown>;
 
+/** Converts the records of a field in a tenant's schema. */
+interface RecordConversions {
+  readonly loaderFor?: (request: RequestContext, info: GraphQLResolveInfo) => LoadObject;
+  /** Set for a field of a model. */
+  readonly toParent?: ((parent: unknown, request: RequestContext) => unknown) | undefined;
+}
+
+/** Throws unless a root field, or a field of a model, has the function that it needs. */
+export function checkResolver(type: string, { name, resolve, subscribe }: Field): void {
+  const label = `${type}.${name}`;
+  if (type === 'Subscription' && !subscribe)
+    throw new Error(`Field ${label} has no subscribe function. Add resolvers.${label}.subscribe.`);
+  if (type !== 'Subscription' && !resolve)
+    throw new Error(`Field ${label} has no resolver. Add resolvers.${label}.`);
+}
+
 /**
  * Adapts the resolvers of a custom field, which work with plain values and the host's context, to the engine's
  * conventions. Throws if a root field has no resolver.
  */
-export function adaptField(type: string, field: Field): void {
+export function adaptField(type: string, field: Field, records: RecordConversions = {}): void {
   const { resolve, subscribe } = field;
-  const label = `${type}.${field.name}`;
-  if (type === 'Subscription') {
-    if (!subscribe)
-      throw new Error(
-        `Field ${label} has no subscribe function. Add resolvers.${label}.subscribe.`,
-      );
-    field.subscribe = asRoot(adaptSubscribe(field, subscribe)) as CustomResolver;
-  }
+  if (rootTypeNames.includes(type)) checkResolver(type, field);
+  if (subscribe) field.subscribe = asRoot(adaptSubscribe(field, subscribe)) as CustomResolver;
   // The default resolver is adapted too, because it calls methods of the source with the arguments and context.
-  const adapted = adaptResolve(field, resolve ?? defaultFieldResolver);
+  const adapted = adaptResolve(field, resolve ?? defaultFieldResolver, records);
   const isRoot = rootTypeNames.includes(type) && !subscribe;
-  if (isRoot && !resolve)
-    throw new Error(`Field ${label} has no resolver. Add resolvers.${label}.`);
   field.resolve = (isRoot ? asRoot(adapted) : adapted) as CustomResolver;
 }
 
@@ -41,13 +50,21 @@ function asRoot(resolve: Resolver): Resolver {
   };
 }
 
-function adaptResolve(field: Field, resolve: CustomResolver): Resolver {
-  return (source, args, request, info) =>
-    toFieldResult(
-      field.type,
-      () => resolve(source, toPlainArguments(field.args, args), hostContextOf(request), info),
-      (error) => toResolverError(error, info),
-    );
+function adaptResolve(
+  field: Field,
+  resolve: CustomResolver,
+  { loaderFor, toParent }: RecordConversions,
+): Resolver {
+  return (source, args, request, info) => {
+    const produce = () => {
+      // No custom root field need have run before a model's.
+      if (toParent) enterField(request, info);
+      const parent = toParent ? toParent(source, request) : source;
+      return resolve(parent, toPlainArguments(field.args, args), hostContextOf(request), info);
+    };
+    const toError = (error: unknown) => toResolverError(error, info);
+    return toFieldResult(field.type, produce, toError, loaderFor?.(request, info));
+  };
 }
 
 function adaptSubscribe(field: Field, subscribe: CustomResolver): Resolver {

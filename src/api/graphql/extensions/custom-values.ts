@@ -1,17 +1,38 @@
 import {
   getNullableType,
+  isEnumType,
   isInputObjectType,
+  isLeafType,
   isListType,
+  isNonNullType,
+  type GraphQLEnumType,
   type GraphQLInputField,
   type GraphQLInputType,
+  type GraphQLLeafType,
+  type GraphQLNamedType,
   type GraphQLOutputType,
 } from 'graphql';
 import { isDate, isNativeError } from 'node:util/types';
+import { exactNumbersExtension } from '../../compiler/exact-scalars.ts';
 import { RawJson } from '../../../base/json/raw.ts';
 import { parseExact, stringifyExact } from '../../../base/json/exact-values.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 type Convert = (value: unknown) => unknown;
+
+/** Marks a tenant's enum, in its `extensions`, whose values have other names in storage. Extensions see neither. */
+export const storedValuesExtension = 'quorateStoredValues';
+
+/** Returns the source object for a value of a composite type, or undefined if the value is that already. */
+export type LoadObject = (
+  type: GraphQLNamedType,
+  value: object,
+  isRequired: boolean,
+) => Promise<unknown> | undefined;
+
+function hasStoredValues(type: GraphQLNamedType): type is GraphQLEnumType {
+  return isEnumType(type) && type.extensions[storedValuesExtension] === true;
+}
 
 /** Returns the arguments with each JSON value parsed. */
 export function toPlainArguments(definitions: readonly GraphQLInputField[], args: Values): Values {
@@ -33,6 +54,7 @@ export function mapJsonInput(
     return (value as readonly unknown[]).map((item) => mapJsonInput(type.ofType, item, convert));
   if (isInputObjectType(type))
     return mapFields(Object.values(type.getFields()), value as Values, convert);
+  if (hasStoredValues(type)) return type.serialize(value);
   return type.name === 'JSON' ? convert(value) : value;
 }
 
@@ -51,6 +73,7 @@ export function toFieldResult(
   declared: GraphQLOutputType,
   produce: () => unknown,
   toError: (error: unknown) => Error,
+  load?: LoadObject,
 ): unknown {
   try {
     const value = produce();
@@ -59,23 +82,30 @@ export function toFieldResult(
     if (value instanceof Error || isNativeError(value)) return toError(value);
     if (isThenable(value))
       return Promise.resolve(value).then(
-        (settled) => toFieldResult(declared, () => settled, toError),
+        (settled) => toFieldResult(declared, () => settled, toError, load),
         toError,
       );
     const type = getNullableType(declared);
-    if (!isListType(type)) return toLeaf(type.name, value);
+    if (isLeafType(type)) return toLeaf(type, value);
+    if (!isListType(type)) {
+      const loading = load?.(type, Object(value) as object, isNonNullType(declared));
+      return loading?.then((one) => (one instanceof Error ? toError(one) : one), toError) ?? value;
+    }
     if (typeof value !== 'object' || !(Symbol.iterator in value)) return value;
     return Array.from(value as Iterable<unknown>, (item) =>
-      toFieldResult(type.ofType, () => item, toError),
+      toFieldResult(type.ofType, () => item, toError, load),
     );
   } catch (error) {
     return toError(error);
   }
 }
 
-function toLeaf(type: string, value: unknown): unknown {
-  if (type === 'JSON') return toRawJson(value);
-  return type === 'DateTime' && isDate(value) ? value.toISOString() : value;
+function toLeaf(type: GraphQLLeafType, value: unknown): unknown {
+  // These types of a tenant serialize their stored forms.
+  if (type.extensions[storedValuesExtension] ?? type.extensions[exactNumbersExtension])
+    return type.parseValue(value);
+  if (type.name === 'JSON') return toRawJson(value);
+  return type.name === 'DateTime' && isDate(value) ? value.toISOString() : value;
 }
 
 function toRawJson(value: unknown): RawJson {

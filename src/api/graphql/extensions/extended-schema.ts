@@ -1,25 +1,29 @@
 import {
   astFromValue,
   buildASTSchema,
+  concatAST,
   extendSchema,
   isInputObjectType,
   isInterfaceType,
   isObjectType,
+  isTypeDefinitionNode,
   Kind,
   print,
   validateSchema,
   type DocumentNode,
   type GraphQLInputField,
   type GraphQLNamedType,
-  type GraphQLObjectType,
   type GraphQLSchema,
 } from 'graphql';
 import { createSchema } from 'graphql-yoga';
+import { rootTypeNames } from '../../compiler/built-in-names.ts';
 import { ruleExtension, ruleOf, type FieldRule } from '../field-rules.ts';
 import { readAccessRules, withoutAccessDirective } from './access-directive.ts';
-import { adaptField } from './custom-resolvers.ts';
+import { adaptField, checkResolver } from './custom-resolvers.ts';
 import { mapJsonInput } from './custom-values.ts';
 import type { LoadedExtensions } from './extensions.ts';
+import { findModelPart, hasField, modelPartKey, placeholdersFor } from './models/model-part.ts';
+import { withoutModelPart, type ModelPart } from './models/model-part.ts';
 import { readResolvers } from './resolver-map.ts';
 import { readTypeDefs } from './type-definitions.ts';
 
@@ -47,30 +51,53 @@ export function createExtendedSchema(
 function build(base: Definitions, extensions: LoadedExtensions): GraphQLSchema {
   const builtIn = buildASTSchema(base.typeDefs);
   const document = readTypeDefs(extensions.typeDefs, builtIn);
-  const rules = readAccessRules(builtIn, document);
-  const extended = extendSchema(builtIn, withoutAccessDirective(document));
+  const placeholders = placeholdersFor(document, builtIn);
+  const borrowed = new Set(
+    placeholders.definitions.filter(isTypeDefinitionNode).map(({ name }) => name.value),
+  );
+  const complete = concatAST([placeholders, document]);
+  const rules = readAccessRules(builtIn, complete);
+  const extended = extendSchema(builtIn, withoutAccessDirective(complete));
   const problems = validateSchema(extended);
   if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join(' '));
   checkDefaults(extended);
-  const custom = readResolvers(extensions.resolvers, { builtIn, extended });
-  const schema = createSchema({
-    typeDefs: extended,
-    resolvers: [base.resolvers, custom] as ResolverMaps,
-  });
+  const custom = readResolvers(extensions.resolvers, { builtIn, extended, borrowed });
+  const triggers = Object.keys(extensions.triggers ?? {});
+  const withResolvers = (typeDefs: GraphQLSchema, own: object) =>
+    withRules(createSchema({ typeDefs, resolvers: [base.resolvers, own] as ResolverMaps }), rules);
+  let schema = withResolvers(extended, custom);
+  const part = findModelPart(schema, { borrowed, triggers });
+  for (const { owner, field } of part.fields) checkResolver(owner, field);
+  if (borrowed.size > 0) {
+    const own = withoutAccessDirective(withoutModelPart(document, part));
+    schema = withResolvers(extendSchema(builtIn, own), withoutResolversOf(part, custom));
+  }
+  if (borrowed.size + triggers.length > 0) schema.extensions = { [modelPartKey]: part };
   const roots = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
   for (const type of Object.values(schema.getTypeMap()))
     if (isObjectType(type) && (roots.includes(type) || !builtIn.getType(type.name)))
-      adaptCustomFields(type, rules);
+      for (const field of Object.values(type.getFields()))
+        if (!ruleOf(type.name, field.name)) adaptField(type.name, field);
   return schema;
 }
 
-function adaptCustomFields(type: GraphQLObjectType, rules: ReadonlyMap<string, FieldRule>): void {
-  for (const field of Object.values(type.getFields())) {
-    if (ruleOf(type.name, field.name)) continue;
-    const rule = rules.get(`${type.name}.${field.name}`);
-    if (rule) field.extensions = { ...field.extensions, [ruleExtension]: rule };
-    adaptField(type.name, field);
-  }
+function withRules(schema: GraphQLSchema, rules: ReadonlyMap<string, FieldRule>): GraphQLSchema {
+  for (const type of Object.values(schema.getTypeMap()).filter(isObjectType))
+    for (const field of Object.values(type.getFields())) {
+      const rule = rules.get(`${type.name}.${field.name}`);
+      if (rule) field.extensions = { ...field.extensions, [ruleExtension]: rule };
+    }
+  return schema;
+}
+
+function withoutResolversOf(part: ModelPart, resolvers: Record<string, object>): object {
+  const kept = Object.entries(resolvers).flatMap(([type, members]) => {
+    if (part.borrowed.has(type) || part.types.has(type)) return [];
+    if (!rootTypeNames.includes(type)) return [[type, members] as const];
+    const own = Object.entries(members).filter(([name]) => !hasField(part, type, name));
+    return [[type, Object.fromEntries(own)] as const];
+  });
+  return Object.fromEntries(kept);
 }
 
 /** graphql ignores a default of the wrong type, and fails all introspection if it cannot print one. */

@@ -1,13 +1,12 @@
 import type { DocumentNode, GraphQLResolveInfo } from 'graphql';
 import type { Plugin } from 'graphql-yoga';
 import type { QuorateContext } from './context.ts';
-
-/** Only the schema knows the types of sources and arguments, so a resolver may use them freely or declare its own. */
-type Untyped = ReturnType<typeof JSON.parse>;
+import type { AnyModels, ModelTypes, Untyped } from './store/models-api.ts';
+import type { QuorateTriggers } from './triggers.ts';
 
 /** Resolves a custom field. `Context` can add the properties that plugins provide. */
-export type QuorateResolver<Context = QuorateContext> = (
-  source: Untyped,
+export type QuorateResolver<Context = QuorateContext, Source = Untyped> = (
+  source: Source,
   args: Untyped,
   context: Context,
   info: GraphQLResolveInfo,
@@ -44,12 +43,24 @@ export interface QuorateResolvers<Context = QuorateContext> {
     | undefined;
 }
 
-/** An operator's additions to the GraphQL API. */
-export interface Extensions {
-  /** New types, and new fields of `Query`, `Mutation` and `Subscription`. Each root field needs `@access`. */
+/** `QuorateResolvers` for a schema with generated types. The parent of a model's field is its record. */
+export type ModelResolvers<Schema> = {
+  readonly [Name in keyof Schema]?: Readonly<
+    Record<string, QuorateResolver<QuorateContext<Schema>, (Schema[Name] & ModelTypes)['record']>>
+  >;
+} & QuorateResolvers<QuorateContext<Schema>>;
+
+/** An operator's additions to the GraphQL API. `Schema` has the generated types of the models. */
+export interface Extensions<Schema = AnyModels> {
+  /** New types, and new fields of models, `Query`, `Mutation` and `Subscription`. Each root field needs `@access`. */
   readonly typeDefs?: string | DocumentNode | readonly (string | DocumentNode)[] | undefined;
   /** Resolvers for `typeDefs`. The maps of a list are merged. */
-  readonly resolvers?: QuorateResolvers | readonly QuorateResolvers[] | undefined;
+  readonly resolvers?:
+    | QuorateResolvers<QuorateContext<Schema>>
+    | readonly QuorateResolvers<QuorateContext<Schema>>[]
+    | undefined;
+  /** Handlers by the name of a model, which run after its records have changed. */
+  readonly triggers?: QuorateTriggers<Schema> | undefined;
   /** Yoga and Envelop plugins. Envelop hooks also run for operations over WebSocket. */
   readonly plugins?: readonly (Plugin<QuorateContext> | object)[] | undefined;
 }

@@ -16,6 +16,8 @@ type Members = Record<string, unknown>;
 interface Schemas {
   readonly builtIn: GraphQLSchema;
   readonly extended: GraphQLSchema;
+  /** The types that a schema file must define. `extended` has placeholders for them. */
+  readonly borrowed: ReadonlySet<string>;
 }
 
 /** Merges the operator's resolver maps. Throws unless every entry belongs to a custom type or field. */
@@ -33,6 +35,8 @@ export function readResolvers(
     }
     const members = (merged[name] ??= {}) as Members;
     for (const [member, resolver] of entriesOf(value, `resolvers.${name}`)) {
+      if (schemas.borrowed.has(name) && ['id', '__isTypeOf'].includes(member))
+        throw new Error(`resolvers.${name}.${member} would change a model. Remove it.`);
       if (Object.hasOwn(members, member))
         throw new Error(`resolvers.${name}.${member} is defined twice. Remove one of them.`);
       checkMember(type, member, resolver);
@@ -47,9 +51,12 @@ function entriesOf(value: unknown, label: string): [string, unknown][] {
   throw new Error(`${label} must be an object; got ${value === null ? 'null' : typeof value}.`);
 }
 
-function findType(name: string, { builtIn, extended }: Schemas): GraphQLNamedType {
+function findType(name: string, { builtIn, extended, borrowed }: Schemas): GraphQLNamedType {
   const type = extended.getType(name);
-  if (!type) throw new Error(`resolvers.${name} matches no type. Define ${name} in typeDefs.`);
+  if (!type || (borrowed.has(name) && isScalarType(type)))
+    throw new Error(
+      `resolvers.${name} matches no type. Define ${name} in typeDefs. For a model, write "extend type ${name}" there.`,
+    );
   if (builtIn.getType(name) && !rootTypeNames.includes(name))
     throw new Error(`resolvers.${name} would change a built-in type. Remove it.`);
   return type;

@@ -72,7 +72,7 @@ function checkDefinition(definition: DefinitionNode, builtIn: GraphQLSchema): vo
       checkRootExtension(definition, builtIn);
     else if (builtIn.getType(name))
       throw new Error(
-        `Type ${name} is built in and cannot be extended. Add fields to Query, Mutation, Subscription or your own types.`,
+        `Type ${name} is built in and cannot be extended. Add fields to Query, Mutation, Subscription, a model or your own types. A model of this name is App${name} here.`,
       );
   } else
     throw new Error(
@@ -100,7 +100,7 @@ function checkReferences(definition: DefinitionNode, builtIn: GraphQLSchema): vo
     NamedType({ name: { value: name } }) {
       if (name === 'Receipt' || !isCompositeType(builtIn.getType(name))) return;
       throw new Error(
-        `Type ${owner} uses the built-in type ${name}. Custom types can use only the built-in scalars, enums and inputs, and Receipt. Define your own type instead.`,
+        `Type ${owner} uses the built-in type ${name}. Custom types can use only the built-in scalars, enums and inputs, and Receipt. Define your own type instead. A model of this name is App${name} here.`,
       );
     },
   });

@@ -1,4 +1,5 @@
 import {
+  assertInterfaceType,
   assertObjectType,
   extendSchema,
   getDirectiveValues,
@@ -7,6 +8,7 @@ import {
   GraphQLDirective,
   GraphQLEnumType,
   GraphQLInputObjectType,
+  GraphQLInterfaceType,
   GraphQLList,
   GraphQLNonNull,
   GraphQLObjectType,
@@ -29,7 +31,9 @@ import {
   type GraphQLOutputType,
   type GraphQLType,
   type InputValueDefinitionNode,
+  type InterfaceTypeDefinitionNode,
   type NameNode,
+  type ObjectTypeDefinitionNode,
   type TypeDefinitionNode,
   type TypeNode,
 } from 'graphql';
@@ -133,7 +137,9 @@ class Builder {
           isOneOf: node.directives?.some(({ name }) => name.value === 'oneOf') === true,
         });
       case Kind.OBJECT_TYPE_DEFINITION:
-        return new GraphQLObjectType({ ...labelOf(node), fields: () => this.#fields(node.fields) });
+        return new GraphQLObjectType(this.#withFields(node));
+      case Kind.INTERFACE_TYPE_DEFINITION:
+        return new GraphQLInterfaceType(this.#withFields(node));
       case Kind.OBJECT_TYPE_EXTENSION:
         return this.#extendRoot(node.name.value, node.fields);
       default:
@@ -150,6 +156,13 @@ class Builder {
       locations,
       args: this.#inputs(node.arguments),
     });
+  }
+
+  #withFields(node: ObjectTypeDefinitionNode | InterfaceTypeDefinitionNode) {
+    const interfaces = node.interfaces?.length
+      ? () => (node.interfaces ?? []).map((one) => assertInterfaceType(this.#type(one)))
+      : [];
+    return { ...labelOf(node), interfaces, fields: () => this.#fields(node.fields) };
   }
 
   #extendRoot(name: string, nodes: readonly FieldDefinitionNode[] | undefined): GraphQLObjectType {

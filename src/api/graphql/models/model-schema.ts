@@ -18,6 +18,10 @@ import type { CompiledSchema, FieldType, Model } from '../../../data/models/mode
 import { typeNameOf, typesOf } from '../../../data/models/names.ts';
 import { attachExactScalar } from '../../compiler/exact-scalars.ts';
 import { markPrintable } from '../execution/printer.ts';
+import { storedValuesExtension } from '../extensions/custom-values.ts';
+import { attachModelPart } from '../extensions/models/attach.ts';
+import { fitModelPart } from '../extensions/models/fit.ts';
+import { modelPartOf } from '../extensions/models/model-part.ts';
 import { requestContextOf } from '../extensions/host-context.ts';
 import { ruleExtension, ruleOf, type FieldRule } from '../field-rules.ts';
 import { guardModelResolver } from '../guard.ts';
@@ -75,7 +79,9 @@ export function* buildModelSchema(
   const { document, common, lookups, writes } = typedApi(compiled, base);
   checkNames(base, document);
   yield;
-  const schema = yield* extendSharing(base, document, common);
+  const part = modelPartOf(base);
+  const fit = part && fitModelPart(part, { base, compiled, document });
+  const schema = yield* extendSharing(base, fit?.document ?? document, common);
   yield;
   const models = new Map(compiled.models.map((model) => [model.name, model]));
   for (const name of exactScalarsIn(compiled.models.map(({ shape }) => shape)))
@@ -95,9 +101,14 @@ export function* buildModelSchema(
   attachRoot(schema.getQueryType(), [...queries, ...federation]);
   // A model with no field that can change has no update mutation.
   const declared = schema.getMutationType()?.getFields() ?? {};
-  const mutations = mutationResolvers(writes, models).filter(({ name }) => name in declared);
+  const isCustom = (name: string) =>
+    fit?.fields.some(({ owner, field }) => owner === 'Mutation' && field.name === name);
+  const mutations = mutationResolvers(writes, models).filter(
+    ({ name }) => name in declared && !isCustom(name),
+  );
   attachRoot(schema.getMutationType(), mutations);
   attachRoot(schema.getSubscriptionType(), compiled.models.flatMap(subscriptionFields));
+  if (fit) attachModelPart(schema, fit, compiled.models);
   return schema;
 }
 
@@ -122,6 +133,7 @@ function checkNames(base: GraphQLSchema, { definitions }: DocumentNode): void {
 function attachStoredValues(schema: GraphQLSchema, type: FieldType): void {
   const own = assertEnumType(schema.getType(namedTypeOf(type).name));
   for (const value of own.getValues()) value.value = toStoredLeaf(type, value.name);
+  own.extensions = { [storedValuesExtension]: true };
   // The operations that read and follow parts have coerced values as their variables.
   own.parseValue = (value): unknown =>
     GraphQLEnumType.prototype.parseValue.call(own, toCurrentLeaf(type, value));

@@ -31,11 +31,12 @@ export const tenantResolvers: Pick<
     jobs: async ({ storedName }, _args, { jobs, principal }) =>
       (await jobs.report(storedName))
         .filter(isVisibleTo(principal))
-        .map(({ progress = null, processed = null, obstacle = null, ...job }) => ({
+        .map(({ progress = null, processed = null, backlog = null, obstacle = null, ...job }) => ({
           ...job,
           progress,
           processed,
-          obstacle,
+          backlog,
+          obstacle: principal.role === 'OPERATOR' ? (job.operatorObstacle ?? obstacle) : obstacle,
         })),
     createdAt: ({ record }) => formatTime(record.createdAtMs),
   },

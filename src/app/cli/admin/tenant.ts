@@ -79,7 +79,7 @@ const tenantActions = {
     query: `mutation ($input: CreateTenantInput!) { createTenant(input: $input) { ${tenantFields} } }`,
     variables: { input: { name, ...input } },
     format: () =>
-      `Created tenant "${name}". To create its first API key, run:\n\n  quorate tenant key create ${name} --role ADMIN\n\nThen set QUORATE_API_KEY to that key and run "quorate keyspace create NAME".\n`,
+      `Created tenant "${name}". To create its first API key, run:\n\n  quorate tenant key create ${name} --role ADMIN\n\nThen set QUORATE_API_KEY to that key. Run "quorate push schema.graphql" to add models, or "quorate keyspace create NAME" for plain keys.\n`,
     confirm: async (sendQuery) => {
       const createTenant = await findTenant(sendQuery, name);
       return createTenant && { createTenant };

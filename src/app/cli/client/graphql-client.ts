@@ -101,12 +101,13 @@ export async function sendRequest<T>(
   }
 }
 
-export function post(
+/** Throws `RejectedError` if the gateway wants a credential, because its own message is about HTTP headers. */
+export async function post(
   { url, apiKey }: GatewayAddress,
   body: string,
   { accept, signal }: { readonly accept: string; readonly signal: AbortSignal },
 ): Promise<Response> {
-  return fetch(graphqlEndpoint(url), {
+  const response = await fetch(graphqlEndpoint(url), {
     method: 'POST',
     headers: {
       'content-type': 'application/json',
@@ -119,6 +120,12 @@ export function post(
     signal,
     // Never follow a redirect, which could send the API key to another server.
     redirect: 'error',
+  });
+  if (response.status !== 401 || apiKey !== undefined) return response;
+  await response.body?.cancel();
+  throw new RejectedError({
+    message: 'Authentication is required. Set QUORATE_API_KEY to an API key, or pass --api-key.',
+    extensions: { code: 'UNAUTHENTICATED', retryable: false, outcome: 'NONE' },
   });
 }
 

@@ -33,7 +33,11 @@ export async function fetchWriteSettings(
 ): Promise<WriteSettings> {
   const { keyspace } = await client.request<{ keyspace: KeyspaceData | null }>(query, { name });
   if (!keyspace) {
-    const advice = (await findAdvice?.()) ?? `Create it with "quorate keyspace create ${name}".`;
+    // The name of a model starts with a capital letter.
+    const usual = /^[A-Z]/.test(name)
+      ? 'To add a model, declare it in the schema file and run "quorate push".'
+      : `Create it with "quorate keyspace create ${name}".`;
+    const advice = (await findAdvice?.()) ?? usual;
     throw new Error(`Keyspace "${name}" does not exist. ${advice} (KEYSPACE_NOT_FOUND)`);
   }
   const { defaultTtlSeconds, conflicts, defaultWriteLevel, maxValueBytes } = keyspace;

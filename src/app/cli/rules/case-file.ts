@@ -3,9 +3,15 @@ import { z } from 'zod';
 import type { Environment } from '../../../base/config/config.ts';
 import { rulesSchema } from '../../../base/config/rules.ts';
 import { isRecord } from '../../../base/config/yaml.ts';
+import type { Model } from '../../../data/models/model.ts';
+import { typeNameOf } from '../../../data/models/names.ts';
+import { compileRules, type RuleSet } from '../../../data/rules/compile.ts';
 import { operations } from '../../../data/rules/rule.ts';
 import { parseDateTime } from '../../../base/runtime/date-time.ts';
 import { YamlFile, readText } from '../yaml-file.ts';
+import { formatProblems } from '../schema/format.ts';
+import { readSchemaFile } from '../schema/push-client.ts';
+import { compileSource } from './compile-source.ts';
 import type { RuleSource } from './rule-source.ts';
 import { parseConfiguredKeyspaces, parseRuleList } from './rules-file.ts';
 
@@ -29,11 +35,13 @@ const caseSchema = z.strictObject({
   operation: z.enum(operations),
   key: z.string().min(1),
   newValue: z.unknown().optional(),
+  field: z.string().optional(),
   expect: z.enum(['allow', 'deny']),
   ...inherited,
 });
 
 const fileSchema = z.strictObject({
+  schema: z.string().optional(),
   config: z.string().optional(),
   tenant: z.string().optional(),
   rules: z.unknown().optional(),
@@ -44,24 +52,47 @@ const fileSchema = z.strictObject({
 export type CaseFile = z.output<typeof fileSchema>;
 export type Case = z.output<typeof caseSchema>;
 
-export interface KeyspaceUnderTest extends RuleSource {
+interface KeyspaceUnderTest extends RuleSource {
   readonly isLww: boolean;
 }
 
-/** Parses the file of `rules test`, and reads the rules that it refers to. */
-export function parseCaseFile(
+/** A keyspace or a model whose rules are tested. */
+export interface Subject {
+  readonly rules: RuleSet;
+  readonly model?: Model;
+}
+
+/** Parses the file of `rules test`, and compiles the rules that it refers to, by the names that its cases use. */
+export async function parseCaseFile(
   file: YamlFile,
   env: Environment,
-): { readonly suite: CaseFile; readonly keyspaces: ReadonlyMap<string, KeyspaceUnderTest> } {
+): Promise<{ readonly suite: CaseFile; readonly subjects: ReadonlyMap<string, Subject> }> {
   const suite = file.parse(fileSchema);
-  const { config, tenant, rules } = suite;
-  if ((config === undefined) === (rules === undefined))
-    throw file.error({ path: [], message: 'set exactly one of "config" and "rules"' });
+  const { schema, config, tenant, rules } = suite;
+  if ([schema, config, rules].filter((source) => source !== undefined).length !== 1)
+    throw file.error({ path: [], message: 'set exactly one of "schema", "config" and "rules"' });
+  if (schema !== undefined) return { suite, subjects: await readModels(resolveFrom(file, schema)) };
   const keyspaces =
     config === undefined
       ? readListedRules(file, rules)
       : readConfiguredRules(readRelative(file, config), tenant, env);
-  return { suite, keyspaces: new Map(keyspaces) };
+  const compiled = keyspaces.map(
+    ([name, one]) => [name, { rules: compileSource(one, one) }] as const,
+  );
+  return { suite, subjects: new Map(compiled) };
+}
+
+async function readModels(file: string): Promise<ReadonlyMap<string, Subject>> {
+  const { checkSchemaFile } = await import('../../../api/graphql/schema-file/check-file.ts');
+  const sdl = readSchemaFile(file);
+  const checked = checkSchemaFile(sdl);
+  if ('problems' in checked) throw new Error(formatProblems({ file, sdl }, checked.problems));
+  return new Map(
+    checked.compiled.models.map((model) => [
+      typeNameOf(model),
+      { model, rules: compileRules(model.rules, { isLww: false }) },
+    ]),
+  );
 }
 
 function readListedRules(file: YamlFile, rules: unknown): [string, KeyspaceUnderTest][] {
@@ -101,6 +132,10 @@ function readConfiguredRules(
 }
 
 function readRelative(from: YamlFile, path: string): YamlFile {
-  const resolved = isAbsolute(path) ? path : join(dirname(from.name), path);
+  const resolved = resolveFrom(from, path);
   return new YamlFile(resolved, readText(resolved));
+}
+
+function resolveFrom(from: YamlFile, path: string): string {
+  return isAbsolute(path) ? path : join(dirname(from.name), path);
 }

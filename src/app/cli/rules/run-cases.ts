@@ -1,4 +1,9 @@
-import { type RuleSet, lookupKeyspaces } from '../../../data/rules/compile.ts';
+import { apiShapeOf } from '../../../data/models/aliases.ts';
+import type { Model } from '../../../data/models/model.ts';
+import { recordTypeOf } from '../../../data/models/record-type.ts';
+import type { Members } from '../../../data/models/validation/misfit.ts';
+import type { Requester } from '../../../data/rules/scope.ts';
+import { lookupKeyspaces } from '../../../data/rules/compile.ts';
 import { type AccessExplanation, explainAccess } from '../../../data/rules/explain.ts';
 import { JsonInput } from '../../../data/rules/json-input.ts';
 import { matchPattern } from '../../../data/rules/pattern.ts';
@@ -8,14 +13,14 @@ import type { CliContext } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printable } from '../output/printable.ts';
 import { type YamlFile, readYamlFile } from '../yaml-file.ts';
-import { type Case, type CaseFile, parseCaseFile } from './case-file.ts';
-import { compileSource } from './compile-source.ts';
+import { type Case, type CaseFile, parseCaseFile, type Subject } from './case-file.ts';
+import { findFieldDenial, recordAfter, toStoredRecord } from './model-cases.ts';
 import { describeRequest, formatRuleResults } from './format.ts';
 
 interface TestRun {
   readonly file: YamlFile;
   readonly suite: CaseFile;
-  readonly ruleSets: ReadonlyMap<string, RuleSet>;
+  readonly subjects: ReadonlyMap<string, Subject>;
   readonly nowMs: number;
 }
 
@@ -24,6 +29,8 @@ interface CaseResult extends AccessExplanation {
   readonly keyspace: string;
   readonly request: string;
   readonly passed: boolean;
+  /** Why a field refuses a request that the model's rules allow. */
+  readonly denial: string | undefined;
 }
 
 /** Runs `quorate rules test`. */
@@ -33,11 +40,8 @@ export async function testRules(
   [path = '']: readonly string[],
 ): Promise<number> {
   const file = await readYamlFile(path, ctx);
-  const { suite, keyspaces } = parseCaseFile(file, ctx.env);
-  const ruleSets = new Map(
-    [...keyspaces].map(([name, source]) => [name, compileSource(source, source)]),
-  );
-  const run = { file, suite, ruleSets, nowMs: ctx.clock.nowMs() };
+  const { suite, subjects } = await parseCaseFile(file, ctx.env);
+  const run = { file, suite, subjects, nowMs: ctx.clock.nowMs() };
   checkDataKeyspaces(run);
   const cases = suite.cases.map((testCase, index) => ({
     position: file.locate(['cases', index]),
@@ -53,45 +57,92 @@ export async function testRules(
 function runCase(testCase: Case, index: number, run: TestRun): CaseResult {
   const { suite, file } = run;
   const { operation, key, auth } = testCase;
-  const { keyspace, rules } = rulesOfCase(testCase, index, run);
-  const read = createReader([testCase.data, suite.data]);
-  const [value, newValue] = [read(keyspace, key), toInput(testCase.newValue)];
-  const message = findMistake(testCase, rules, value !== null);
+  const { keyspace, rules, model } = subjectOfCase(testCase, index, run);
+  const read = createReader(run, index);
+  const stored = read(keyspace, key);
+  const message = findMistake(testCase, { rules, ...(model && { model }) }, stored !== undefined);
   if (message !== undefined) throw file.error({ path: ['cases', index], message });
-  const explanation = explainAccess(rules, {
-    ...{ operation, key, newValue, values: value ? [value] : [] },
-    claims: auth ?? {},
-    nowMs: testCase.now ?? suite.now ?? run.nowMs,
-    lookup: (...ref) => ({ exists: read(...ref) !== null, value: read(...ref) }),
-  });
-  const request = describeRequest(operation, key, auth?.sub);
-  const passed = explanation.allowed === (testCase.expect === 'allow');
-  return { name: testCase.name ?? `Case ${index + 1}`, keyspace, request, passed, ...explanation };
+  const requester = { claims: auth ?? {}, nowMs: testCase.now ?? suite.now ?? run.nowMs };
+  const given = model
+    ? toRecord(run, model, testCase.newValue ?? {}, ['cases', index, 'newValue'])
+    : {};
+  const newValue =
+    model && isWrite(operation)
+      ? recordAfter(model, { stored: stored as Members | undefined, given }, requester)
+      : testCase.newValue;
+  const access = {
+    ...{ ...requester, operation, key, newValue: toInput(newValue) },
+    values: [toInput(stored) ?? []].flat(),
+    recordType: model && recordTypeOf(model.shape),
+    lookup: createLookup(run, read),
+  };
+  const explanation = explainAccess(rules, access);
+  const denial =
+    model && explanation.allowed ? findFieldDenial(model, testCase, given, access) : undefined;
+  const allowed = explanation.allowed && denial === undefined;
+  return {
+    ...{ name: testCase.name ?? `Case ${index + 1}`, keyspace },
+    request: describeRequest(operation, key, auth?.sub),
+    passed: allowed === (testCase.expect === 'allow'),
+    ...{ ...explanation, allowed, denial },
+  };
 }
 
-function rulesOfCase(testCase: Case, index: number, { suite, ruleSets, file }: TestRun) {
-  const names = [...ruleSets.keys()];
+function isWrite(operation: Case['operation']): boolean {
+  return operation === 'CREATE' || operation === 'UPDATE';
+}
+
+function subjectOfCase(testCase: Case, index: number, { suite, subjects, file }: TestRun) {
+  const names = [...subjects.keys()];
   const keyspace =
     testCase.keyspace ?? suite.keyspace ?? (names.length === 1 ? names[0] : undefined);
-  const rules = keyspace === undefined ? undefined : ruleSets.get(keyspace);
-  if (keyspace === undefined || !rules)
-    throw file.error({
-      path: ['cases', index, 'keyspace'],
-      message: `must be a keyspace that has rules (${names.join(', ') || 'there are none'}); got ${keyspace ?? 'nothing'}`,
-    });
-  return { keyspace, rules };
+  const subject = keyspace === undefined ? undefined : subjects.get(keyspace);
+  if (keyspace !== undefined && subject) return { keyspace, ...subject };
+  const kind = suite.schema === undefined ? 'a keyspace that has rules' : 'a model';
+  throw file.error({
+    path: ['cases', index, 'keyspace'],
+    message: `must be ${kind} (${names.join(', ') || 'there are none'}); got ${keyspace ?? 'nothing'}`,
+  });
 }
 
-/** Returns a function that reads a key from the first layer of fixtures that mentions it. */
-function createReader(
-  layers: readonly Case['data'][],
-): (keyspace: string, key: string) => JsonInput | null {
+type Reader = (keyspace: string, key: string) => unknown;
+
+/** Returns a function that reads a key from the case's fixtures, or else the file's. It returns undefined for no value. */
+function createReader(run: TestRun, index: number): Reader {
+  const layers = [
+    { path: ['cases', index], data: run.suite.cases[index]?.data },
+    { path: [], data: run.suite.data },
+  ];
   return (keyspace, key) => {
-    const values = layers
-      .flatMap((data) => (data && Object.hasOwn(data, keyspace) ? [data[keyspace] ?? {}] : []))
-      .find((candidate) => Object.hasOwn(candidate, key));
-    return toInput(values?.[key]);
+    const layer = layers.find(
+      ({ data }) =>
+        data && Object.hasOwn(data, keyspace) && Object.hasOwn(data[keyspace] ?? {}, key),
+    );
+    const value = layer?.data?.[keyspace]?.[key] ?? undefined;
+    const { model } = run.subjects.get(keyspace) ?? {};
+    if (!layer || !model || value === undefined) return value;
+    return toRecord(run, model, value, [...layer.path, 'data', keyspace, key]);
   };
+}
+
+/** A compiled rule names a model by its keyspace. */
+function createLookup({ subjects }: TestRun, read: Reader): Requester['lookup'] {
+  return (keyspace, key) => {
+    const [name = keyspace, subject] =
+      [...subjects].find(([, one]) => one.model?.name === keyspace) ?? [];
+    const value = toInput(read(name, key));
+    return {
+      exists: value !== null,
+      value,
+      recordType: subject?.model && recordTypeOf(subject.model.shape),
+    };
+  };
+}
+
+function toRecord({ file }: TestRun, model: Model, value: unknown, path: readonly PropertyKey[]) {
+  const record = toStoredRecord(model, value);
+  if (typeof record === 'string') throw file.error({ path, message: record });
+  return record;
 }
 
 function toInput(value: unknown): JsonInput | null {
@@ -99,9 +150,13 @@ function toInput(value: unknown): JsonInput | null {
 }
 
 /** Detects a request that no client can make. Its denial would prove nothing about the rules. */
-function findMistake(testCase: Case, rules: RuleSet, exists: boolean): string | undefined {
-  const { operation, key, newValue = null } = testCase;
-  if (operation === 'READ' || operation === 'DELETE')
+function findMistake(testCase: Case, { rules, model }: Subject, exists: boolean) {
+  const { operation, key, field, newValue = null } = testCase;
+  const hasField =
+    model && apiShapeOf(model).fields.some((one) => one.name === field && !one.aliasOf);
+  if (field !== undefined && (operation !== 'READ' || !hasField))
+    return `"field" applies only to a READ, and must name a field of the model; got ${field}`;
+  if (!isWrite(operation))
     return newValue === null ? undefined : 'newValue applies only to CREATE and UPDATE';
   if (exists !== (operation === 'UPDATE'))
     return exists
@@ -113,15 +168,15 @@ function findMistake(testCase: Case, rules: RuleSet, exists: boolean): string | 
       condition?.variables.has('newValue') &&
       matchPattern(pattern, key),
   );
-  if (reader && newValue === null)
+  if (reader && !model && newValue === null)
     return `newValue is required, because rules[${reader.index}] reads it`;
   return undefined;
 }
 
 /** Rejects fixtures that no rule can see. With a misspelled keyspace, every denial would pass. */
-function checkDataKeyspaces({ file, suite, ruleSets }: TestRun): void {
+function checkDataKeyspaces({ file, suite, subjects }: TestRun): void {
   const known = new Set(
-    [...ruleSets].flatMap(([name, rules]) => [name, ...lookupKeyspaces(rules)]),
+    [...subjects].flatMap(([name, { rules }]) => [name, ...lookupKeyspaces(rules)]),
   );
   const blocks = [
     { path: [], data: suite.data },
@@ -137,10 +192,10 @@ function checkDataKeyspaces({ file, suite, ruleSets }: TestRun): void {
 }
 
 function formatFailure(result: CaseResult & { readonly position: string }): string {
-  const { name, position, request, keyspace, allowed, rules } = result;
+  const { name, position, request, keyspace, allowed, rules, denial } = result;
   const outcome = allowed ? 'deny, but it is allowed' : 'allow, but it is denied';
   const title = printable(`FAIL ${position}: ${name}`);
-  return `${title}\n  ${request} in ${printable(keyspace)}: expected ${outcome}.\n${formatRuleResults(rules)}\n`;
+  return `${title}\n  ${request} in ${printable(keyspace)}: expected ${outcome}.\n${denial ? `  ${denial}\n` : formatRuleResults(rules)}\n`;
 }
 
 function formatSummary({ passed, failed }: { passed: number; failed: number }): string {

@@ -1,8 +1,13 @@
-import { summarizeWrites, type SummaryRow } from '../../../data/models/write-summary.ts';
+import {
+  changedWrites,
+  summarizeWrites,
+  type SummaryRow,
+  type WriteLines,
+} from '../../../data/models/write-summary.ts';
 import { plural } from '../../../base/runtime/plural.ts';
 import type { PushChange } from '../../../data/schemas/pushes/push-api.ts';
 import { printable } from '../output/printable.ts';
-import type { FileProblem, PushRefusal, PushResponse } from './push-client.ts';
+import type { FileProblem, PushRefusal, PushResponse, PushTarget } from './push-client.ts';
 
 export interface SchemaSource {
   readonly file: string;
@@ -12,30 +17,30 @@ export interface SchemaSource {
 /** A longer source line is shown from shortly before the problem. */
 const maxLineLength = 120;
 
-/** A push that changes nothing shows the levels of writes only if it is a dry run. */
+/** Shows the levels of writes that change. A dry run that changes nothing shows them all. */
 export function formatResult(
   file: string,
   result: PushResponse,
-  { isDryRun = false } = {},
+  { isDryRun = false, ...target }: PushTarget & { readonly isDryRun?: boolean } = {},
 ): string {
   const { version, applied, changes, preparing = [] } = result;
   const preparation =
     preparing.length === 0
       ? ''
       : `The stored records of ${preparing.join(', ')} are prepared in the background, which takes at least 35 seconds. "quorate jobs --wait" waits for that.\n`;
-  const writes = isDryRun || changes.length > 0 ? formatWrites(result) : '';
   if (changes.length === 0)
-    return `${writes}The schema is up to date (version ${version}).\n${preparation}`;
-  const plan = formatPlan(changes);
+    return `${isDryRun ? formatWrites(changedWrites(null, result)) : ''}The schema is up to date (version ${version}).\n${preparation}`;
+  const writes = formatWrites(changedWrites(target.plans, result), { areChanges: !!target.plans });
+  const plan = formatPlan(changes, target);
   if (applied) return `${plan}Pushed ${file} as version ${version}.\n${writes}${preparation}`;
   const advice = changes.some(({ breaking }) => breaking) ? ' The push needs --force.' : '';
   return `${plan}${writes}Nothing was changed, because this is a dry run.${advice}\n`;
 }
 
 /** Models with the same plan share their lines, and each fix is printed once, so that a large schema stays readable. */
-function formatWrites({ writes = [], upserts = [], cutOffLookups = [] }: PushResponse): string {
-  if (writes.length === 0) return '';
-  const models = [...summarizeWrites({ writes, upserts, cutOffLookups })];
+export function formatWrites(plans: WriteLines, { areChanges = false } = {}): string {
+  const models = [...summarizeWrites(plans)];
+  if (models.length === 0) return '';
   const fixes = [...new Set(models.flatMap(([, rows]) => rows.flatMap(({ fix }) => fix ?? [])))];
   const formatRow = ({ label, summary, fix }: SummaryRow): string =>
     `    ${label}: ${summary}${fix ? ` [${fixes.indexOf(fix) + 1}]` : ''}`;
@@ -47,28 +52,43 @@ function formatWrites({ writes = [], upserts = [], cutOffLookups = [] }: PushRes
     ]),
     ...fixes.map((fix, index) => `  [${index + 1}] ${fix}`),
   ];
-  return `Writes, alone or in a batch:\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
+  const title = areChanges ? 'Writes that change' : 'Writes';
+  return `${title}, alone or in a batch:\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
 }
 
-export function formatWarnings(source: SchemaSource, { warnings = [] }: PushResponse): string {
+export function formatWarnings(
+  source: SchemaSource,
+  { warnings = [] }: Pick<PushResponse, 'warnings'>,
+): string {
   return warnings
     .map((warning) => formatProblem(source, { ...warning, message: `Warning: ${warning.message}` }))
     .join('');
 }
 
-export function formatRefusal(source: SchemaSource, refusal: PushRefusal): string {
+export function formatRefusal(
+  source: SchemaSource,
+  refusal: PushRefusal,
+  { howToForce = 'add --force', ...target }: PushTarget & { readonly howToForce?: string } = {},
+): string {
   if ('changes' in refusal)
-    return `${formatPlan(refusal.changes)}Nothing was changed, because the plan can break clients. To push it anyway, add --force.\n`;
-  const problems = refusal.problems.map((problem) => formatProblem(source, problem));
-  return `${problems.join('')}Found ${plural(problems.length, 'problem')}. Nothing was changed.\n`;
+    return `${formatPlan(refusal.changes, target)}Nothing was changed, because the plan can break clients. To push it anyway, ${howToForce}.\n`;
+  return `${formatProblems(source, refusal.problems)} Nothing was changed.\n`;
 }
 
-function formatPlan(changes: readonly PushChange[]): string {
+/** The last line has no line break. */
+export function formatProblems(source: SchemaSource, problems: readonly FileProblem[]): string {
+  const texts = problems.map((problem) => formatProblem(source, problem));
+  return `${texts.join('')}Found ${plural(texts.length, 'problem')}.`;
+}
+
+function formatPlan(changes: readonly PushChange[], { tenant, url }: PushTarget): string {
+  const forTenant = tenant === undefined ? '' : ` for tenant "${printable(tenant)}"`;
+  const atGateway = url === undefined ? '' : ` at ${new URL(url).origin}`;
   const lines = changes.map(
     ({ description, breaking }) =>
       `  ${breaking ? '! Breaking:' : '-'} ${printable(description)}\n`,
   );
-  return `Plan:\n${lines.join('')}`;
+  return `Plan${forTenant}${atGateway}:\n${lines.join('')}`;
 }
 
 function formatProblem({ file, sdl }: SchemaSource, problem: FileProblem): string {

@@ -13,6 +13,7 @@ export interface JobData {
   readonly description: string;
   readonly progress: number | null;
   readonly processed?: number | null;
+  readonly backlog?: number | null;
   readonly obstacle?: string | null;
 }
 
@@ -22,7 +23,7 @@ export interface JobDisplay {
 }
 
 const pollIntervalMs = 1_000;
-const jobFields = 'id kind keyspaces description progress processed obstacle';
+const jobFields = `id kind keyspaces description progress processed obstacle ${newField('backlog')}`;
 
 export async function jobsCommand(flags: Flags, ctx: CliContext): Promise<number> {
   const read = createReader(flags, ctx);
@@ -89,11 +90,12 @@ function formatJob(job: JobData): string {
 }
 
 /** Formats a job as `Build index Task.byOwner  ████░░░░ 50%  12,000 keys`. */
-function formatSummary({ description, progress, processed }: JobData): string {
+function formatSummary({ description, progress, processed, backlog }: JobData): string {
   const parts = [
     printable(description),
     progress !== null && formatBar(progress),
     typeof processed === 'number' && formatQuantity(processed, 'key'),
+    typeof backlog === 'number' && `${formatQuantity(backlog, 'record')} waiting`,
   ];
   return parts.filter((part) => part !== false).join('  ');
 }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { decodeText, findInvalidUtf8, normalizeSpaces } from '../../../base/config/text-file.ts';
 import type { SchemaProblem } from '../../../data/models/model.ts';
+import type { WriteLines } from '../../../data/models/write-summary.ts';
 import type { PushChange, PushResult } from '../../../data/schemas/pushes/push-api.ts';
 import type { ModelProblem } from '../../../data/service/records/stored-data.ts';
 import type { WritePlans } from '../../../data/schemas/pushes/write-plan.ts';
@@ -83,13 +84,41 @@ export async function sendPush(
   try {
     return await withRetries(send, { ...address, random, advice: 'Push again to complete it.' });
   } catch (error) {
-    if (!(error instanceof RejectedError)) throw error;
-    const { problems, changes } = (error.extensions ?? {}) as {
-      problems?: readonly FileProblem[];
-      changes?: readonly PushChange[];
-    };
-    if (problems) return { refused: { problems } };
-    if (changes) return { refused: { changes } };
+    const refused = error instanceof RejectedError && refusalOf(error.extensions);
+    if (refused) return { refused };
     throw error;
   }
+}
+
+/** Returns undefined if an error with these details is not about the file. */
+export function refusalOf(details: unknown): PushRefusal | undefined {
+  const { problems, changes } = (details ?? {}) as {
+    problems?: readonly FileProblem[];
+    changes?: readonly PushChange[];
+  };
+  return problems ? { problems } : changes && { changes };
+}
+
+/** The tenant that a push goes to, as it is before the push. */
+export interface PushTarget {
+  readonly tenant?: string | undefined;
+  readonly url?: string;
+  readonly plans?: Partial<WriteLines> | null;
+}
+
+const targetQuery = `{ tenant { name } pushedSchema { version
+  ${newField('writes', 'model operation summary fix')}
+  ${newField('upserts', 'model summary fix')}
+  ${newField('cutOffLookups', 'model summary fix')}
+} }`;
+const targetTimeoutMs = 10_000;
+
+/** Never rejects, because the push itself reports any failure better. */
+export function readTarget(address: GatewayAddress): Promise<PushTarget> {
+  type Response = { tenant: { name: string }; pushedSchema: Partial<WriteLines> | null };
+  const timeoutMs = Math.min(address.timeoutMs, targetTimeoutMs);
+  return queryGateway<Response>({ ...address, timeoutMs }, targetQuery, {})
+    .then(({ tenant, pushedSchema }) => ({ tenant: tenant.name, plans: pushedSchema }))
+    .catch(() => ({}))
+    .then((target) => ({ ...target, url: address.url }));
 }

@@ -11,7 +11,7 @@ import { pushTimeoutMs } from '../specs/schema-commands.ts';
 import { formatRefusal, formatResult, formatWarnings, type SchemaSource } from './format.ts';
 import { notKept, readVersion, versionFlag } from './history.ts';
 import { createJobDisplay, readJobs } from './jobs.ts';
-import { readSchemaFile, sendPush } from './push-client.ts';
+import { readSchemaFile, readTarget, sendPush } from './push-client.ts';
 
 export async function pushCommand(
   flags: Flags,
@@ -24,17 +24,19 @@ export async function pushCommand(
   const dryRun = flags['dry-run'] === true;
   const force = flags['force'] === true;
   const variables = { sdl, dryRun, force, expectedVersion, fromVersion: versionFlag(flags) };
-  const response = await sendPush(address, variables, ctx);
   const isJson = flags['json'] === true;
+  const target = isJson ? {} : await readTarget(address);
+  const response = await sendPush(address, variables, ctx);
   if ('refused' in response) {
     if (isJson) ctx.print(toJson(response));
-    else ctx.printErr(formatRefusal({ file, sdl }, response.refused));
+    else ctx.printErr(formatRefusal({ file, sdl }, response.refused, target));
     return 1;
   }
   const result = response.pushSchema;
   if (!isJson)
     ctx.print(
-      formatWarnings({ file, sdl }, result) + formatResult(file, result, { isDryRun: dryRun }),
+      formatWarnings({ file, sdl }, result) +
+        formatResult(file, result, { ...target, isDryRun: dryRun }),
     );
   const mustWait = !dryRun && flags['no-wait'] !== true;
   const { building, exitCode } = mustWait

@@ -4,12 +4,14 @@ import { RejectedError, type GatewayAddress } from '../client/graphql-client.ts'
 import type { CliContext } from '../context.ts';
 import { pushTimeoutMs } from '../specs/schema-commands.ts';
 import { formatRefusal, formatResult, formatWarnings } from './format.ts';
-import { readSchemaFile, sendPush } from './push-client.ts';
+import { readSchemaFile, readTarget, sendPush } from './push-client.ts';
 import { formatBuilding } from './push.ts';
 
 export interface SchemaWatch {
   /** Resolves when the first push has failed, or has succeeded and `afterPush` has finished. */
   readonly started: Promise<void>;
+  /** Pushes the file again if it was refused. */
+  retry(): void;
   stop(): void;
 }
 
@@ -37,6 +39,7 @@ export function watchSchema(
   let cancel = (): void => undefined;
   let seen = readContents(file);
   let handled: Contents | undefined;
+  let isRefused = false;
   const output = {
     ...ctx,
     printErr: (text: string) => (isStopped ? undefined : ctx.printErr(text)),
@@ -48,11 +51,14 @@ export function watchSchema(
     const outcome = isDue ? await push(file, contents, address, output) : undefined;
     if (outcome === 'pushed' && !isStopped) await afterPush?.();
     const mustRetry = outcome === 'retry';
-    if (isDue && !mustRetry) handled = contents;
+    if (isDue && !mustRetry) [handled, isRefused] = [contents, outcome === 'refused'];
     if (!isStopped) cancel = ctx.clock.after(mustRetry ? retryMs : pollMs, () => void poll());
   };
   return {
     started: poll(),
+    retry() {
+      if (isRefused) handled = undefined;
+    },
     stop() {
       isStopped = true;
       cancel();
@@ -72,6 +78,7 @@ async function push(
     return 'refused';
   }
   const { sdl } = contents;
+  const { plans = null } = await readTarget(address);
   try {
     // Without force, the gateway refuses an empty file, which would remove every model.
     const response = await sendPush(address, { sdl, force: !isEmptySchema(sdl) }, ctx);
@@ -80,7 +87,7 @@ async function push(
       return 'refused';
     }
     const result = response.pushSchema;
-    const report = formatWarnings({ file, sdl }, result) + formatResult(file, result);
+    const report = formatWarnings({ file, sdl }, result) + formatResult(file, result, { plans });
     ctx.print(report + result.building.map(formatBuilding).join(''));
     return 'pushed';
   } catch (error) {

@@ -11,7 +11,7 @@ import {
   defaultReplicationFactor,
   maxLocalReplicas,
 } from '../../local-cluster/replica-selection.ts';
-import { type Log, createLog } from '../../../base/runtime/log.ts';
+import type { Log } from '../../../base/runtime/log.ts';
 import { plural } from '../../../base/runtime/plural.ts';
 import { type Flags, UsageError, integerFlag, stringFlag } from '../args.ts';
 import type { CliContext } from '../context.ts';
@@ -22,6 +22,9 @@ import { prepareSeed, type Seed } from '../transfer/seed/seed.ts';
 import { formatBanner } from './banner.ts';
 import { type DevSettings, loadDevConfig } from './dev-config.ts';
 import { type DevLayout, parseLayout } from './dev-layout.ts';
+import { createDevLog } from './dev-log.ts';
+import type { RunningGateway } from './gateway.ts';
+import { ServerCode } from './server-code.ts';
 import { resize } from './resize.ts';
 import { type ShutdownSignal, listenForShutdown, drainWithTimeout } from './shutdown.ts';
 import { withStoredPolicies } from './stored-keyspaces.ts';
@@ -41,11 +44,12 @@ interface DevOptions extends DevSettings, DevLayout {
 export async function devCommand(flags: Flags, ctx: CliContext): Promise<number> {
   const options = parseDevOptions(flags, ctx);
   const configure = loadDevConfig(stringFlag(flags, 'config'), options, ctx.env);
-  await checkExtensions(configure());
-  if (options.schemaFile !== undefined) readSchemaFile(options.schemaFile);
-  const { seedFile, directory } = options;
+  const { schemaFile, seedFile, directory } = options;
+  // Mistakes are reported before the databases start, which can take a minute.
+  const code = await ServerCode.open({ configured: configure().extensions, schemaFile }, ctx);
+  if (schemaFile !== undefined) readSchemaFile(schemaFile);
   const seed = seedFile === undefined ? undefined : prepareSeed(seedFile, directory, ctx);
-  const log = createLog(options.logLevel);
+  const log = createDevLog(options.logLevel);
   const shutdown = listenForShutdown(log, ctx);
   ctx.printErr(formatStartMessage(options));
   const provider = embeddedProvider({ dataDirectory: options.directory, log, ...ctx });
@@ -61,18 +65,11 @@ export async function devCommand(flags: Flags, ctx: CliContext): Promise<number>
       signingKeys: [loadOrCreateSecret(options.directory, 'signing-key', ctx.random)],
     });
     for (const warning of configWarnings(config, ctx.env)) log.warn(warning);
-    return await runGateway({ config, log, shutdown, cluster, options, seed, ctx });
+    return await runGateway({ config, log, shutdown, cluster, options, seed, code, ctx });
   } finally {
     await view?.close();
     await cluster.stop();
   }
-}
-
-/** Reports a mistake in the extensions before the databases start, which can take a minute. */
-async function checkExtensions({ extensions: file }: Config): Promise<void> {
-  if (file === undefined) return;
-  const { importExtensions, checkSchema } = await import('../../assembly/extensions.ts');
-  checkSchema(await importExtensions(file));
 }
 
 function formatStartMessage({ directory, selection: { replicas } }: DevOptions): string {
@@ -89,44 +86,69 @@ interface DevRun {
   readonly cluster: EmbeddedCluster;
   readonly options: DevOptions;
   readonly seed: Seed | undefined;
+  readonly code: ServerCode | undefined;
   readonly ctx: CliContext;
 }
 
 async function runGateway(run: DevRun): Promise<number> {
-  const { config, log, shutdown, cluster, options, seed, ctx } = run;
-  const { workers: count, selection } = options;
-  const { initialMembers } = selection;
-  const replicaSource = initialMembers && { dataDirectory: options.directory };
-  const start = { config, log, mode: 'dev', initialMembers, replicaSource } as const;
-  const gateway = await startGateways(start, { count, ctx });
-  let resizing = Promise.resolve();
+  const { config, log, shutdown, cluster, options, seed, code, ctx } = run;
+  let gateway: RunningGateway | undefined = await startOnPort(run, config.listen.port);
+  const { url, port } = gateway;
+  const stopGateway = async (): Promise<void> => {
+    const running = gateway;
+    gateway = undefined;
+    if (running)
+      await drainWithTimeout(running, { clock: ctx.clock, log, shutdown: config.shutdown });
+  };
+  let [resizing, reloading] = [Promise.resolve(), Promise.resolve()];
+  let isStopping = false;
   const { schemaFile } = options;
-  const address = { url: gateway.url, apiKey: undefined };
+  const address = { url, apiKey: undefined };
   // A failed seed ends the command, so that the gateway never runs with only part of the sample data.
   const { promise: failure, reject } = Promise.withResolvers<never>();
   let seeding: Promise<void> | undefined;
-  const seedOnce = async (): Promise<void> =>
-    (seeding ??= seed?.(gateway.url, () => shutdown.isRequested()).catch(reject));
+  const afterPush = async (): Promise<void> => {
+    code?.compareWithSchema();
+    await (seeding ??= seed?.(url, () => shutdown.isRequested()).catch(reject));
+  };
   const watch =
-    schemaFile === undefined ? undefined : watchSchema(schemaFile, address, ctx, seedOnce);
+    schemaFile === undefined ? undefined : watchSchema(schemaFile, address, ctx, afterPush);
+  const restart = async (): Promise<void> => {
+    await stopGateway();
+    gateway = await startOnPort(run, port);
+    watch?.retry();
+  };
   try {
     // The banner comes after the first push and the seed, because scripts take it to mean that the API is ready.
     await Promise.race([failure, watch?.started, shutdown.exitCode]);
     if (!shutdown.isRequested()) {
-      const { url } = gateway;
       const { directory: dataDirectory, roundTripMs } = options;
       const { replicas } = cluster;
       const { color } = ctx;
       const actual = await withStoredPolicies(config, { url, clock: ctx.clock });
       ctx.print(formatBanner({ url, replicas, dataDirectory, roundTripMs, config: actual, color }));
-      if (initialMembers) resizing = moveData(run, url);
+      if (options.selection.initialMembers) resizing = moveData(run, url);
+      if (code) reloading = code.watch(restart, () => isStopping).catch(reject);
     }
     return await Promise.race([failure, shutdown.exitCode]);
   } finally {
     watch?.stop();
-    await Promise.all([seeding, resizing]);
-    await drainWithTimeout(gateway, { clock: ctx.clock, log, shutdown: config.shutdown });
+    isStopping = true;
+    await Promise.all([seeding, resizing, reloading]);
+    await stopGateway();
   }
+}
+
+function startOnPort({ config, log, options, code, ctx }: DevRun, port: number) {
+  const { workers: count, selection, directory, schemaFile } = options;
+  const { initialMembers } = selection;
+  const extensions = code?.extensions;
+  const start = {
+    config: { ...config, extensions: extensions?.source, listen: { ...config.listen, port } },
+    ...{ log, extensions, initialMembers, hasSchemaFile: schemaFile !== undefined },
+    replicaSource: initialMembers && { dataDirectory: directory },
+  };
+  return startGateways({ ...start, mode: 'dev' }, { count, ctx });
 }
 
 /** Moves the data to the requested number of replicas, then deletes the databases left unused. */

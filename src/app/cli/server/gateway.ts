@@ -24,6 +24,8 @@ export async function startGateway(options: {
   readonly readReplicas?: ReadReplicas | undefined;
   readonly metricsText?: () => Promise<string | undefined>;
   readonly joining?: GatewayOptions['joining'];
+  readonly extensions?: GatewayOptions['extensions'];
+  readonly hasSchemaFile?: boolean | undefined;
 }): Promise<RunningGateway & { readonly metrics: Metrics }> {
   tuneGcForRequests();
   const assembly = await import('../../assembly/gateway.ts');

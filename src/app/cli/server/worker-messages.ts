@@ -8,6 +8,7 @@ export type GatewayInfo = Omit<RunningGateway, 'drain'>;
 export interface WorkerSpec {
   readonly config: Config;
   readonly mode: 'dev' | 'serve';
+  readonly hasSchemaFile?: boolean | undefined;
   /** See `TopologyOptions`. */
   readonly initialMembers?: readonly string[] | undefined;
   /** If omitted, the replica list in `config` never changes. */

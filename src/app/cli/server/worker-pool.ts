@@ -1,5 +1,6 @@
 import cluster, { type Worker } from 'node:cluster';
 import { youngGenerationFlags } from '../../../base/runtime/heap.ts';
+import type { GatewayOptions } from '../../assembly/gateway.ts';
 import { findFreePorts } from '../../local-cluster/free-port.ts';
 import { backoffMs } from '../../../base/runtime/backoff.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
@@ -29,8 +30,9 @@ export function parseWorkerCount(flags: Flags): number {
   return integerFlag(flags, 'workers', { min: 1, max: maxWorkers }) ?? 1;
 }
 
+/** Workers ignore `extensions`, and import the module that the configuration names. */
 export function startGateways(
-  start: WorkerSpec & { readonly log: Log },
+  start: WorkerSpec & Pick<GatewayOptions, 'log' | 'extensions'>,
   { count, ctx }: { count: number; ctx: CliContext },
 ): Promise<RunningGateway> {
   if (count > 1) return startWorkers({ ...start, count, ...ctx });
@@ -89,8 +91,8 @@ class WorkerPool {
 
   constructor(options: WorkersOptions) {
     this.#options = options;
-    const { config, mode, initialMembers, replicaSource } = options;
-    this.#spec = { config, mode, initialMembers, replicaSource };
+    const { config, mode, initialMembers, replicaSource, hasSchemaFile } = options;
+    this.#spec = { config, mode, initialMembers, replicaSource, hasSchemaFile };
   }
 
   /** Forks a worker and resolves when it is ready. Rejects with the worker's startup error. */

@@ -3,6 +3,7 @@ import { withTimeout } from '../../../base/runtime/deadline.ts';
 import { createLog, type Log } from '../../../base/runtime/log.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { CliContext } from '../context.ts';
+import { createDevLog } from './dev-log.ts';
 import { startGateway } from './gateway.ts';
 import { createSourceReader } from './replica-source.ts';
 import { listenForShutdown, drainWithTimeout } from './shutdown.ts';
@@ -19,7 +20,8 @@ export async function workerCommand(ctx: CliContext): Promise<number> {
   });
   const { spec: received, listenTime } = await receiveStart();
   const { config, replicaSource, ...spec } = received;
-  const log = createLog(config.logLevel).child({ worker: cluster.worker?.id });
+  const openLog = spec.mode === 'dev' ? createDevLog : createLog;
+  const log = openLog(config.logLevel).child({ worker: cluster.worker?.id });
   const shutdown = listenForShutdown(log, ctx);
   try {
     const sharedMetrics = createSharedMetrics(ctx, log);

@@ -13,14 +13,17 @@ export const accessCommands = {
     description: [
       'get, set and check require the ADMIN role. A rules file is a YAML or JSON list of rules with "keys", "allow" and "when", or a configuration file that has rules for the keyspace. "-" reads standard input. If a rule is invalid, set changes nothing.',
       `test needs no gateway. Its FILE has these settings, with paths relative to the file:
-  config     A configuration file that has the rules. Add "tenant" if it has several
+  schema     A schema file. Its models are the keyspaces, with their types and defaults
+  config     Alternatively, a configuration file with rules. Add "tenant" if it has several
   rules      Alternatively, a map from each keyspace to a rules file or a list of rules
   cases      A list of cases, each with "key", "operation", "expect" (allow or deny) and
              optionally "name", "auth" (the user's claims; omit for a visitor) and "newValue"
   keyspace   The keyspace of the cases. Optional if only one has rules
   data       Stored values, by keyspace and then key. null means that the key does not exist
   now        The time, in ISO 8601. Default: the current time
-A case can override "keyspace", "now" and individual keys of "data".`,
+A case can override "keyspace", "now" and individual keys of "data".
+For a model, "newValue" has only the fields that the write names, and the "field" of a READ
+also tests the rules of that field.`,
     ],
     subcommands: {
       'get KEYSPACE': 'Print the rules in the format that set reads',

@@ -4,6 +4,25 @@ import { gateway, help, json, timeout, type CommandSpec } from './options.ts';
 export const pushTimeoutMs = 300_000;
 
 export const schemaCommands = {
+  check: {
+    summary: 'Check a schema file without a gateway',
+    description: [
+      'Prints the errors and warnings of the file, and the levels at which users can write each model. If there is a server.ts beside the file, it is imported, and its fields and triggers are checked too.',
+      'Only "quorate push --dry-run" can compare the file with the stored data and the previous version.',
+    ],
+    operands: 'FILE',
+    options: {
+      'print-api': { help: 'Print the schema of /app/graphql instead, for a code generator' },
+      'print-types': { help: 'Print the TypeScript types of the models instead, for server.ts' },
+      json,
+      help,
+    },
+    examples: [
+      'quorate check schema.graphql',
+      'quorate check schema.graphql --print-api > api.graphql',
+      'quorate check schema.graphql --print-types > server.generated.ts',
+    ],
+  },
   push: {
     summary: "Make a schema file the tenant's typed API",
     description: [
@@ -56,7 +75,7 @@ export const schemaCommands = {
     exitCodes: { 3: 'No schema has been pushed, or the version is not kept' },
   },
   jobs: {
-    summary: 'Show the progress of index builds, pushes and cascades',
+    summary: 'Show the progress of index builds, pushes, cascades and triggers',
     description: [
       "Lists the tenant's unfinished background jobs, and the obstacle of any that is stuck. Every gateway reports the same jobs. Requires the ADMIN role.",
     ],

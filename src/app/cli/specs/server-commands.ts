@@ -29,6 +29,7 @@ export const serverCommands = {
       'Starts embedded Postgres replicas and a gateway that needs no API key, with the tenant "demo" and the keyspaces "demo" and "profiles". Data is preserved between runs.',
       '--config adds keyspaces, access rules, API keys and other settings from a file in the format of "serve". Omit replicas, signingKeys, partitions and the settings that have an option below. "tenant" defaults to auth.anonymousTenant, or "demo". Configured rules replace the stored ones at every start.',
       '--schema pushes to the same default tenant. Breaking changes need no flag, but stored data must still fit. If a save is refused, its errors are printed and the previous schema stays in use.',
+      'A server.ts beside the schema file adds its fields, mutations and triggers. Its types are written to server.generated.ts. Saving it, or a file that it imports, restarts the gateway. So does saving the module of the "extensions" setting, which takes its place.',
       '--seed imports sample records after the first successful push, once per data directory. Its file is one JSON object, such as {"Profile": [{"id": "ada", "name": "Ada"}]}. The entire file is checked first, and a problem ends the command. An interrupted import finishes at the next start, and never changes a record that exists or was deleted. To start over, delete the data directory.',
       shutdown,
     ],
@@ -66,7 +67,7 @@ export const serverCommands = {
       workers,
       'log-level': {
         value: 'LEVEL',
-        help: 'Log level: trace, debug, info, warn, error or silent',
+        help: 'Log level: trace, debug, info, warn, error or silent. The default prints plain text, and the others JSON',
         default: 'warn',
       },
       help,

@@ -44,7 +44,10 @@ export async function suggestModel(client: DataClient, name: string): Promise<st
   const [closest] = names
     .filter((other) => distance(other) <= Math.min(3, Math.ceil(other.length / 3)))
     .sort((a, b) => distance(a) - distance(b));
-  return closest && `Did you mean the model "${closest}"?`;
+  if (closest) return `Did you mean the model "${closest}"?`;
+  if (names.length === 0) return undefined;
+  const shown = names.slice(0, 10).join(', ') + (names.length > 10 ? ' and others' : '');
+  return `The schema has no such model either, only ${shown}. To add one, declare it in the schema file and run "quorate push".`;
 }
 
 /** Returns the stored shapes of all models that the credential can access. */

@@ -45,6 +45,16 @@ export interface PushCondition {
   readonly obstacle?: string | undefined;
 }
 
+/** The records of one tenant that wait for a trigger. */
+export interface TriggerBacklog {
+  /** The tenant's stored name. */
+  readonly tenant: string;
+  readonly trigger: string;
+  readonly waiting: number;
+  /** Set if the handler fails for some of them. */
+  readonly obstacle: string | undefined;
+}
+
 /** A background job whose last attempt failed. */
 export interface StuckJob {
   /** The tenant's stored name. */

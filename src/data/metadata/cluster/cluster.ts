@@ -251,7 +251,8 @@ export class Cluster {
   }
 
   addSystemKeyspace(keyspace: Keyspace): void {
-    this.#systemKeyspaces.push(keyspace);
+    if (this.#systemKeyspaces.every(({ name }) => name !== keyspace.name))
+      this.#systemKeyspaces.push(keyspace);
   }
 
   repairView(keyspace: Keyspace): RepairKeyspace {

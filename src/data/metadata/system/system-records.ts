@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import { visibleVersions, type Cell } from '../../../replication/causality/cell.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import { keyAfter, prefixBounds } from '../../../replication/placement/key-bounds.ts';
+import { majority } from '../../../replication/placement/quorum.ts';
 import type { PlacedKey, Plan } from '../../../replication/coordinator/plan.ts';
 import { range } from '../../../replication/coordinator/range/range.ts';
 import { read } from '../../../replication/coordinator/read/read.ts';
@@ -149,6 +150,12 @@ export class SystemRecords<R extends object> implements Records<R> {
   /** Brings a record to all its replicas, and returns it. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
   replicate(key: string): Promise<R | undefined> {
     return this.#read(key, { need: this.#place(key).replicationFactor });
+  }
+
+  /** Returns the replicas that store a record, and the number that form a majority. */
+  quorumOf(key: string) {
+    const { targets } = this.#place(key);
+    return { replicas: targets.map(({ replica }) => replica), need: majority(targets.length) };
   }
 
   peek(key: string): R | undefined {

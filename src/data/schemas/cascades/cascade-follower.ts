@@ -1,16 +1,26 @@
 import { StoreError } from '../../../base/errors.ts';
 import type { Change, ChangeSource, KeyRange } from '../../../replication/replica/change-source.ts';
-import { jobLease, type Lease } from '../../../replication/replica/lease.ts';
+import { jobLease } from '../../../replication/replica/lease.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
-import { repeat, type Loop } from '../../../base/runtime/loop.ts';
 import { toEntry } from '../../service/entry.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { hasOlderGateway, isFenced } from '../../metadata/keyspaces/older-gateways.ts';
 import { isValidKey } from '../../metadata/keyspaces/key-checks.ts';
 import type { Findings } from './backlog.ts';
-import type { CascadeRecords, Positions } from './cascade-records.ts';
+import type { CascadeRecords } from './cascade-records.ts';
 import { isOpen, linksOf, type Link } from '../../metadata/keyspaces/link.ts';
-import { LogTails, type LogBatch } from './log-tails.ts';
+import {
+  directoryRange,
+  followerLeaseMs,
+  keyOf,
+  LogFollower,
+  rangeOf,
+  storedName,
+  systemKeysIn,
+  tenantsOf,
+  type Term,
+} from '../follower/log-follower.ts';
+import type { LogBatch, Positions } from '../follower/log-tails.ts';
 import { findDeleted, type CascadeDeps } from './reads.ts';
 import { isDeleted, overridesMove, parentsOf } from './verdicts.ts';
 import { mapWithPauses } from '../../../base/runtime/pauses.ts';
@@ -23,185 +33,95 @@ export interface FollowerDeps extends CascadeDeps {
   readonly onWork: () => void;
 }
 
-/** The state of the gateway that holds the lease. */
-interface Term {
-  positions: Positions;
-  /** The open links, by tenant. */
-  links: Map<string, readonly Link[]>;
-  /** The monotonic time at which to store `positions`. */
-  saveAtMs: number;
-  /** The monotonic times of the last read of the logs, and of the last one that found a change. */
-  readMs: number;
-  changedMs: number;
+const maxConcurrentLinks = 8;
+
+/** Creates the follower that turns the change logs into the links' backlogs. Two of them only repeat work. */
+export function createCascadeFollower(deps: FollowerDeps): LogFollower {
+  const { coordinator, cluster, sources, records, onWork } = deps;
+  const { clock, gatewayId: owner } = coordinator;
+  const terms = { clock, owner, leaseMs: followerLeaseMs };
+  return new LogFollower<Term>({
+    ...{ name: 'cascade follower', coordinator, cluster, sources },
+    lease: jobLease('cascade-follower', { ...terms, replicas: () => cluster.members }),
+    pollMs: 250,
+    quietPollMs: 900,
+    canFollow: () => isFenced(cluster, 'modelEvolution'),
+    async takeOver() {
+      const term = new CascadeTerm(deps, await records.readPositions());
+      await term.loadAllLinks();
+      onWork();
+      return term;
+    },
+  });
 }
 
-const pollMs = 250;
-/** Logs that have shown no change for `afterMs` are read at most once in `gapMs`. */
-const quiet = { afterMs: 10_000, gapMs: 900 };
-/** Longer than the interval of an idle gateway's loops. */
-const leaseMs = 5_000;
-const renewMs = 1_500;
-/** The maximum age of the stored positions after a change to a followed keyspace, and otherwise. */
-const saveMs = { busy: 2_000, idle: 60_000 };
-const maxConcurrentLinks = 8;
-/** The directory is followed too, so a push or a restore takes effect without polling it. */
-const directoryRange = rangeOf({ tenant: '$system', storageName: 'keyspaces' });
-
-/**
- * Turns the change logs into backlogs, on one gateway at a time and with one read per replica for all tenants. A
- * position is stored only after the work from before it, so a successor misses nothing. Two followers only repeat work.
- */
-export class CascadeFollower {
+class CascadeTerm implements Term {
+  readonly start: Positions;
   readonly #deps: FollowerDeps;
-  readonly #lease: Lease;
-  readonly #tails: LogTails;
-  #term: Term | undefined;
-  #claimAtMs = -Infinity;
-  #isStopped = false;
+  /** The open links, by tenant. */
+  #links = new Map<string, readonly Link[]>();
 
-  constructor(deps: FollowerDeps) {
-    const { coordinator, cluster, sources } = deps;
-    const { clock, gatewayId: owner } = coordinator;
+  constructor(deps: FollowerDeps, start: Positions) {
     this.#deps = deps;
-    this.#lease = jobLease('cascade-follower', {
-      clock,
-      owner,
-      leaseMs,
-      replicas: () => cluster.members,
-    });
-    this.#tails = new LogTails(cluster, sources);
-  }
-
-  get isLeading(): boolean {
-    return this.#term !== undefined && !this.#isStopped;
-  }
-
-  start(): Loop {
-    const { clock, log } = this.#deps.coordinator;
-    const loop = repeat({ clock, log, name: 'cascade follower', everyMs: pollMs }, () =>
-      this.#tick(),
-    );
-    return {
-      stop: () => {
-        loop.stop();
-        this.#isStopped = true;
-        this.#tails.close();
-      },
-    };
-  }
-
-  async #tick(): Promise<void> {
-    const { cluster } = this.#deps;
-    if (cluster.topology.epoch === 0 || !isFenced(cluster, 'modelEvolution')) return;
-    try {
-      for (let hasMore = true; hasMore && (await this.#holdLease());)
-        hasMore = await this.#follow((this.#term ??= await this.#takeOver()));
-    } catch (error) {
-      // Another gateway may reach the replicas that this one cannot.
-      await this.#resign();
-      if (!(error instanceof StoreError)) throw error;
-    } finally {
-      if (!this.isLeading) this.#tails.close();
-    }
-  }
-
-  async #holdLease(): Promise<boolean> {
-    const nowMs = this.#deps.coordinator.clock.monotonicMs();
-    if (nowMs >= this.#claimAtMs && !this.#isStopped) {
-      this.#claimAtMs = nowMs + renewMs;
-      if (!(await this.#lease.tryAcquire())) this.#term = undefined;
-      else if (await this.#mustYield()) await this.#resign();
-    }
-    return this.#lease.isHeld && !this.#isStopped;
+    this.start = start;
   }
 
   /** An older gateway moves records without consensus, and only its own cascades allow for that. */
-  async #mustYield(): Promise<boolean> {
+  async mustYield(): Promise<boolean> {
     const { coordinator, cluster } = this.#deps;
-    if (this.#term?.links.size === 0) return false;
-    return hasOlderGateway(coordinator, cluster, 'modelSafeguards');
+    return this.#links.size > 0 && hasOlderGateway(coordinator, cluster, 'modelSafeguards');
   }
 
-  /** Gives another gateway time to take the lease. */
-  async #resign(): Promise<void> {
-    this.#term = undefined;
-    await this.#lease.release();
-    this.#claimAtMs = this.#deps.coordinator.clock.monotonicMs() + 2 * renewMs;
-  }
-
-  async #takeOver(): Promise<Term> {
-    const positions = await this.#deps.records.readPositions();
-    const links = await this.#loadAllLinks();
-    this.#deps.onWork();
-    const changedMs = this.#deps.coordinator.clock.monotonicMs();
-    return { positions, links, saveAtMs: -Infinity, readMs: -Infinity, changedMs };
-  }
-
-  /** Processes one page of each log. Returns true if a log has more. */
-  async #follow(term: Term): Promise<boolean> {
-    const { records, coordinator, onWork } = this.#deps;
-    const startMs = coordinator.clock.monotonicMs();
-    if (startMs > term.changedMs + quiet.afterMs && startMs < term.readMs + quiet.gapMs)
-      return false;
-    term.readMs = startMs;
+  ranges(): readonly KeyRange[] {
     const keyspaces = new Set(
-      [...term.links.values()].flat().flatMap(({ child, parent }) => [child, parent]),
+      [...this.#links.values()].flat().flatMap(({ child, parent }) => [child, parent]),
     );
-    const batch = await this.#tails.read(term.positions, [
-      directoryRange,
-      ...[...keyspaces].map(rangeOf),
-    ]);
-    const changed = await this.#reloadLinks(term, batch);
+    return [directoryRange, ...[...keyspaces].map(rangeOf)];
+  }
+
+  async consume(batch: LogBatch): Promise<void> {
+    const { records, onWork } = this.#deps;
+    const changed = await this.#reloadLinks(batch);
     const byKeyspace = Map.groupBy(
       batch.changes.filter(({ isLock }) => !isLock),
       storedName,
     );
     const changesOf = (keyspace: Keyspace) => byKeyspace.get(storedName(keyspace)) ?? [];
-    await forEachLimited([...term.links.values()].flat(), maxConcurrentLinks, async (link) => {
+    await forEachLimited([...this.#links.values()].flat(), maxConcurrentLinks, async (link) => {
       const { child, parent } = link;
-      const needsScan =
-        batch.hasGap || changed.has(recordKey(child)) || changed.has(recordKey(parent));
+      const needsScan = batch.hasGap || changed.has(keyOf(child)) || changed.has(keyOf(parent));
       const { deleted, moved } = await this.#examine(link, changesOf(parent), changesOf(child));
       if (!needsScan && deleted.length + moved.length === 0) return;
       await records.add(link, { deleted, moved, needsScan });
       onWork();
     });
-    term.positions = batch.positions;
-    const nowMs = coordinator.clock.monotonicMs();
-    if (batch.hasGap || batch.changes.length > 0)
-      term.saveAtMs = Math.min(term.saveAtMs, nowMs + saveMs.busy);
-    if (batch.hasMore || batch.changes.length > 0) term.changedMs = nowMs;
-    if (nowMs >= term.saveAtMs) {
-      await records.savePositions(term.positions);
-      term.saveAtMs = nowMs + saveMs.idle;
-    }
-    return batch.hasMore;
+  }
+
+  save(positions: Positions): Promise<void> {
+    return this.#deps.records.savePositions(positions);
   }
 
   /** Reloads the links that the batch may have changed. Returns the keys of the changed directory records. */
-  async #reloadLinks(term: Term, { changes, hasGap }: LogBatch): Promise<ReadonlySet<string>> {
-    const keys = new Set(
-      changes.flatMap(({ tenant, key }) => (tenant === directoryRange.tenant ? key : [])),
-    );
-    const tenants = new Set([...keys].map((key) => key.slice(0, key.indexOf('/'))));
-    if (hasGap) term.links = await this.#loadAllLinks();
+  async #reloadLinks({ changes, hasGap }: LogBatch): Promise<ReadonlySet<string>> {
+    const keys = systemKeysIn(changes);
+    if (hasGap) await this.loadAllLinks();
     else
-      await forEachLimited(tenants, maxConcurrentLinks, async (tenant) => {
+      await forEachLimited(tenantsOf(keys), maxConcurrentLinks, async (tenant) => {
         const links = linksOf(await this.#deps.directory.list(tenant)).filter(isOpen);
         // A push that removes a link may have unmarked its parent already.
-        const known = new Set(term.links.get(tenant)?.map(({ parent }) => parent.storageName));
+        const known = new Set(this.#links.get(tenant)?.map(({ parent }) => parent.storageName));
         await this.#markParents(links.filter(({ parent }) => !known.has(parent.storageName)));
-        if (links.length > 0) term.links.set(tenant, links);
-        else term.links.delete(tenant);
+        if (links.length > 0) this.#links.set(tenant, links);
+        else this.#links.delete(tenant);
       });
     return keys;
   }
 
-  async #loadAllLinks(): Promise<Term['links']> {
+  async loadAllLinks(): Promise<void> {
     const tenants = Map.groupBy(await this.#deps.directory.all(), ({ tenant }) => tenant);
     const links = [...tenants.values()].flatMap(linksOf).filter(isOpen);
     await this.#markParents(links);
-    return Map.groupBy(links, ({ tenant }) => tenant);
+    this.#links = Map.groupBy(links, ({ tenant }) => tenant);
   }
 
   /** Pushes and backups of releases below level 12 lack the mark. Those releases ignore it, so they can still return. */
@@ -246,18 +166,4 @@ export class CascadeFollower {
     });
     return { deleted, moved };
   }
-}
-
-type StoredKeyspace = Pick<Keyspace, 'tenant' | 'storageName'>;
-
-function rangeOf({ tenant, storageName }: StoredKeyspace): KeyRange {
-  return { tenant, storageName, from: '', to: undefined };
-}
-
-function storedName({ tenant, storageName }: StoredKeyspace): string {
-  return `${tenant}/${storageName}`;
-}
-
-function recordKey({ tenant, name }: Keyspace): string {
-  return `${tenant}/${name}`;
 }

@@ -1,17 +1,16 @@
 import { z } from 'zod';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
-import type { ChangePosition } from '../../../replication/replica/change-source.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Job } from '../../service/jobs/job.ts';
-import { jsonDecoder, SystemRecords, type Modified } from '../../metadata/system/system-records.ts';
+import type { Modified, SystemRecords } from '../../metadata/system/system-records.ts';
+import { openFollowerRecords, positionsSchema } from '../follower/follower-records.ts';
+import type { Positions } from '../follower/log-tails.ts';
 import { backlogSchema, withFindings, type Backlog, type Findings } from './backlog.ts';
-
-/** The position in each replica's log before which every change is in a backlog or needs no work. */
-export type Positions = Readonly<Record<string, ChangePosition>>;
 
 const recordSchema = z.object({
   backlog: backlogSchema.optional(),
-  positions: z.custom<Positions>((value) => typeof value === 'object').optional(),
+  /** Every change before them is in a backlog or needs no work. */
+  positions: positionsSchema.optional(),
 });
 
 const backlogPrefix = 'backlog/';
@@ -24,20 +23,7 @@ export class CascadeRecords {
 
   constructor(deps: Deps, cluster: Cluster) {
     this.#random = deps.random;
-    this.#records = new SystemRecords(deps, cluster, {
-      name: 'cascades',
-      decode: jsonDecoder(recordSchema),
-      isVisible: () => true,
-      // Every read goes to the replicas.
-      cache: {
-        freshMs: 0,
-        staleWhileRevalidateMs: 0,
-        reloadWaitMs: 0,
-        maxAgeMs: 0,
-        negativeTtlMs: 0,
-        maxEntries: 1,
-      },
-    });
+    this.#records = openFollowerRecords(deps, cluster, recordSchema);
   }
 
   /** Lists the backlogs of one tenant, or of all. */

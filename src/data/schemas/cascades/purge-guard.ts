@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import type { Cell } from '../../../replication/causality/cell.ts';
 import type { CellRef } from '../../../replication/replica/cell-ref.ts';
 import { isMoving } from '../../metadata/cluster/placements.ts';
 import { isFenced } from '../../metadata/keyspaces/older-gateways.ts';
@@ -8,7 +9,10 @@ import { findDeleted, readOptions, uncached, type CascadeDeps } from './reads.ts
 /** A link is as old as any tombstone that it needs, so this matters only just after a restore. */
 const linksMaxAgeMs = 2_000;
 
-/** Keeps a parent's tombstone while a child refers to it, because a cascade never acts on a parent that is absent. */
+/**
+ * Keeps a parent's tombstone while a child refers to it, because a cascade never acts on a parent that is absent. It also
+ * keeps a tombstone that a trigger has not seen.
+ */
 export class PurgeGuard {
   readonly #deps: CascadeDeps;
   readonly #links = new LRUCache<string, { readMs: number; links: Promise<readonly Link[]> }>({
@@ -16,15 +20,19 @@ export class PurgeGuard {
   });
   /** Called for each parent that still has children. */
   onUnfinished: (link: Link, parent: string) => Promise<void> = () => Promise.resolve();
+  /** Set where triggers are started. */
+  isUnseen: (ref: CellRef, cell: Cell) => Promise<boolean> = () => Promise.resolve(false);
 
   constructor(deps: CascadeDeps) {
     this.#deps = deps;
   }
 
   /** Rejects unless every replica of the children responds. The tombstone must then be kept. */
-  async isNeeded({ tenant, storageName, key }: CellRef): Promise<boolean> {
+  async isNeeded(ref: CellRef, cell: Cell): Promise<boolean> {
+    const { tenant, storageName, key } = ref;
     const { cluster, store } = this.#deps;
     if (tenant === '$system' || !isFenced(cluster, 'modelEvolution')) return false;
+    if (await this.isUnseen(ref, cell)) return true;
     let isNeeded = false;
     for (const link of await this.#linksOf(tenant)) {
       const { parent, child, index } = link;

@@ -107,8 +107,8 @@ export async function readChildren(
 }
 
 /** Throws QUORUM_UNAVAILABLE if a sloppy write to one of the keys may not have reached a primary yet. */
-async function checkFallbacks(
-  { cluster, coordinator }: CascadeDeps,
+export async function checkFallbacks(
+  { cluster, coordinator }: Pick<CascadeDeps, 'cluster' | 'coordinator'>,
   keyspace: Keyspace,
   keys: readonly string[],
 ): Promise<void> {

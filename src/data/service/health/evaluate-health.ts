@@ -11,12 +11,14 @@ import type {
   PushCondition,
   ReplicaCondition,
   StuckJob,
+  TriggerBacklog,
 } from '../../metadata/cluster/cluster-health.ts';
 import { requirementsOf, type Requirement } from './requirements.ts';
 import {
   hotModelAdvice,
   jobAdvice,
   jobHeadline,
+  triggerAdvice,
   pushHeadline,
   schemaAdvice,
 } from './schema-advice.ts';
@@ -36,6 +38,7 @@ export interface HealthInput {
   readonly claim?: PendingClaim | undefined;
   readonly pushes?: readonly PushCondition[];
   readonly stuckJobs?: readonly StuckJob[];
+  readonly triggers?: readonly TriggerBacklog[];
   readonly hotModels?: readonly HotModel[];
 }
 
@@ -82,6 +85,7 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
       ...adviceFor({ topology, members, spares, hasSystemQuorum }),
       ...schemaAdvice(pushes, keyspaces),
       ...jobAdvice(stuckJobs),
+      ...triggerAdvice(input.triggers),
       ...hotModelAdvice(input.hotModels ?? []),
     ],
   };

@@ -12,6 +12,7 @@ import type {
   PushCondition,
   ReplicaCondition,
   StuckJob,
+  TriggerBacklog,
 } from '../../metadata/cluster/cluster-health.ts';
 import { evaluateHealth } from './evaluate-health.ts';
 
@@ -35,6 +36,7 @@ export class HealthCheck {
   #keyspaces: readonly Keyspace[] = [];
   #pushes: readonly PushCondition[] = [];
   #stuckJobs: readonly StuckJob[] = [];
+  #triggers: readonly TriggerBacklog[] = [];
   #hotModels: readonly HotModel[] = [];
   #listedMs = -Infinity;
   #listing: Promise<void> | undefined;
@@ -42,6 +44,8 @@ export class HealthCheck {
   listPushes = (): Promise<readonly PushCondition[]> => Promise.resolve([]);
   /** Set where cascades are started. */
   listStuckJobs = (): Promise<readonly StuckJob[]> => Promise.resolve([]);
+  /** Set where triggers are started. */
+  listTriggers = (): Promise<readonly TriggerBacklog[]> => Promise.resolve([]);
   /** Set where the balancer is assembled. */
   listHotModels = (): Promise<readonly HotModel[]> => Promise.resolve([]);
 
@@ -64,6 +68,7 @@ export class HealthCheck {
     const work = Promise.allSettled([
       this.listPushes().then((found) => (this.#pushes = found)),
       this.listStuckJobs().then((found) => (this.#stuckJobs = found)),
+      this.listTriggers().then((found) => (this.#triggers = found)),
       // It waits for every replica that it asks, so the last list stays while one has a problem.
       cluster.members.every(({ state }) => state === 'UP') &&
         this.listHotModels().then((found) => (this.#hotModels = found)),
@@ -77,6 +82,7 @@ export class HealthCheck {
       replicas: replicas.map(conditionOf),
       pushes: this.#pushes,
       stuckJobs: this.#stuckJobs,
+      triggers: this.#triggers,
       hotModels: this.#hotModels,
       keyspaces: this.#keyspaces.length > 0 ? this.#keyspaces : [this.#defaultKeyspace()],
       systemKeyspaces: systemKeyspaces.filter(

@@ -6,6 +6,7 @@ import type {
   HotModel,
   PushCondition,
   StuckJob,
+  TriggerBacklog,
 } from '../../metadata/cluster/cluster-health.ts';
 import { indexedFields } from '../records/rounded-numbers.ts';
 
@@ -33,6 +34,14 @@ export function jobAdvice(jobs: readonly StuckJob[]): readonly HealthAdvice[] {
       `The job "${description}" of ${labelOf(tenant)} is stuck, and is being retried. ${obstacle}`,
   );
   return limited(texts, 'stuck job', 'stuck jobs');
+}
+
+/** A failing handler is the application's fault, so it does not degrade the cluster's health. */
+export function triggerAdvice(backlogs: readonly TriggerBacklog[] = []): readonly HealthAdvice[] {
+  const texts = backlogs.map(({ tenant, trigger, waiting, obstacle }) =>
+    `The trigger of ${trigger} in ${labelOf(tenant)} has a backlog of ${plural(waiting, 'record')}. ${obstacle ?? ''}`.trimEnd(),
+  );
+  return limited(texts, 'backlog of a trigger', 'backlogs of triggers');
 }
 
 export function hotModelAdvice(models: readonly HotModel[]): readonly HealthAdvice[] {

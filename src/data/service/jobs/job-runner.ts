@@ -40,10 +40,15 @@ export class JobRunner implements JobReporter {
     this.#deps = deps;
   }
 
+  /** Reports the jobs of a kind that schedules its own work. */
+  addReports(kind: Pick<JobKind, 'name' | 'report'>): void {
+    this.#kinds.set(kind.name, kind);
+  }
+
   /** Runs and reports the jobs of `kind`. Once the loop is stopped, other gateways resume them. */
   start<J extends Job>(kind: JobKind<J>): Loop {
     const { clock, log } = this.#deps.coordinator;
-    this.#kinds.set(kind.name, kind);
+    this.addReports(kind);
     const queue = new JobQueue(this.#deps.coordinator, kind);
     const name = `${kind.name.toLowerCase()} jobs`;
     const loop = repeat({ clock, log, name, everyMs: kind.everyMs }, async () => {

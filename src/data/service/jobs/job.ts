@@ -1,7 +1,7 @@
 /** The contract between the job runner and each kind of job. See docs/internals/jobs.md. */
 import { ReplicaError } from '../../../replication/replica/replica.ts';
 
-export type JobKindName = 'INDEX_BUILD' | 'SCHEMA_PUSH' | 'CASCADE';
+export type JobKindName = 'INDEX_BUILD' | 'SCHEMA_PUSH' | 'CASCADE' | 'TRIGGER';
 
 export interface Job {
   /** Unique within the tenant and the kind, and the same in every listing. */
@@ -31,8 +31,12 @@ export interface JobStatus {
   readonly progress?: number | undefined;
   /** The number of keys done, if the job counts them. */
   readonly processed?: number | undefined;
+  /** The number of keys that wait, if it is known. */
+  readonly backlog?: number | undefined;
   /** Why the job cannot advance. It must not contain keys or values. */
   readonly obstacle?: string | undefined;
+  /** Replaces `obstacle` for an operator. It may contain both. */
+  readonly operatorObstacle?: string | undefined;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Enforces `@generated`, `@immutable` and the fields that the gateway sets, for typed and generic writes alike. */
+import { withArticle } from '../../../base/runtime/plural.ts';
 import type { Role } from '../../../base/config/config.ts';
 import { StoreError } from '../../../base/errors.ts';
 import { findChanged, membersOf, sameJson } from '../../../base/json/equal.ts';
@@ -131,7 +132,7 @@ export function checkGivenStamps(
 
 function forbid({ name }: RecordShape, key: string, field: string, reason: string): StoreError {
   const details = { keyspace: name, key, operation: 'write', field };
-  return new StoreError('FORBIDDEN', `Cannot create a ${name}: ${reason}`, details);
+  return new StoreError('FORBIDDEN', `Cannot create ${withArticle(name)}: ${reason}`, details);
 }
 
 function checkAuthorGiven(shape: RecordShape, value: string, key: string): StoreError | undefined {

@@ -1,4 +1,5 @@
 /** Applies the creation of a `@generated` ID at most once. See docs/internals/access-rules.md. */
+import { withArticle } from '../../../base/runtime/plural.ts';
 import {
   pastOf,
   visibleVersions,
@@ -63,7 +64,7 @@ function checkAge({ keyspace, record, startedUs }: PreparedWrite): void {
   const { keyTimeMs = Infinity } = record ?? {};
   if (startedUs / 1_000 - keyTimeMs <= maxCreationAgeMs) return;
   throw badInput(
-    `Cannot create a ${keyspace.name}: its idempotencyKey dates from ${new Date(keyTimeMs).toISOString()} (limit ${maxCreationAgeDays} days ago), so an earlier attempt may have created a record that has been deleted since. To create it anyway, use a new idempotencyKey. If the key is new, correct the client's clock.`,
+    `Cannot create ${withArticle(keyspace.name)}: its idempotencyKey dates from ${new Date(keyTimeMs).toISOString()} (limit ${maxCreationAgeDays} days ago), so an earlier attempt may have created a record that has been deleted since. To create it anyway, use a new idempotencyKey. If the key is new, correct the client's clock.`,
     'idempotencyKey',
   );
 }

@@ -21,7 +21,7 @@ export interface ReaperDeps {
   /** Returns true if a hint for the key exists or cannot be ruled out. */
   readonly hasHint: (ref: CellRef) => Promise<boolean>;
   /** Returns true if the cell must be kept although it is dead. It is called after the cell has been read. */
-  readonly isNeeded?: (ref: CellRef) => Promise<boolean>;
+  readonly isNeeded?: (ref: CellRef, cell: Cell) => Promise<boolean>;
   /** Returns true if the replica is neither down nor under repair, and the keyspace is not moving. */
   readonly isHealthy: (replica: Replica, keyspace: RepairKeyspace) => boolean;
 }
@@ -103,7 +103,8 @@ export class TombstoneReaper {
       const [first] = states;
       if (!first || states.some(({ digest }) => digest !== first.digest)) return false;
       if (!states.every(({ cell }) => this.#canPurge(keyspace, cell))) return false;
-      if ((await this.#deps.isNeeded?.(ref)) || (await this.#deps.hasHint(ref))) return false;
+      if ((await this.#deps.isNeeded?.(ref, first.cell)) || (await this.#deps.hasHint(ref)))
+        return false;
       const cell = withoutReplacedByChosen(first.cell, { isChosen: true });
       if (cell !== first.cell) {
         // After a partial purge, a new consensus version would displace the register without hiding these versions.

@@ -82,8 +82,15 @@ function isWhole(write: IntendedWrite): boolean {
   return write.value !== undefined || editsByField(write).has(undefined);
 }
 
-function operationsOn(
-  keyspace: Keyspace,
+interface FieldOwner extends Pick<Keyspace, 'model'> {
+  readonly indexes?:
+    | readonly { readonly unique?: unknown; readonly fields: readonly string[] }[]
+    | undefined;
+}
+
+/** Returns the operations that the field's own rules must allow for a write. */
+export function operationsOn(
+  keyspace: FieldOwner,
   field: Field,
   write: IntendedWrite,
   isNew: boolean,
@@ -99,7 +106,7 @@ function operationsOn(
 }
 
 /** Returns true if even a new value can be refused, or free another, depending on the one that the field has. */
-function isCompared({ model, indexes = [] }: Keyspace, field: Field): boolean {
+function isCompared({ model, indexes = [] }: FieldOwner, field: Field): boolean {
   return (
     field.isImmutable === true ||
     model?.references?.some((reference) => reference.field === field.name) === true ||

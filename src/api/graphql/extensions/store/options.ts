@@ -3,7 +3,7 @@ import type { LevelName } from '../../../../data/metadata/levels.ts';
 export type ConsistencyLevel = LevelName;
 
 /** Null means the same as an omitted option, so that a resolver can pass its own arguments on. */
-type Optional<T> = { readonly [Name in keyof T]?: T[Name] | null | undefined };
+export type Optional<T> = { readonly [Name in keyof T]?: T[Name] | null | undefined };
 
 interface Keyspace {
   readonly keyspace: string;

@@ -1,5 +1,8 @@
 import { badInput } from '../../../../base/errors.ts';
-import type { Model } from '../../../../data/models/model.ts';
+import { memoize } from '../../../../base/runtime/memoize.ts';
+import { noModels } from '../../../../data/models/empty-schema.ts';
+import { authorizeKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
+import type { CompiledSchema, Model } from '../../../../data/models/model.ts';
 import type { Aggregate, Query } from '../../../../data/queries/query.ts';
 import type { RangeResult, StoreResult } from '../../../../data/service/store.ts';
 import type { FieldArguments } from '../../consistency-options.ts';
@@ -19,16 +22,26 @@ type Request<M extends 'query' | 'summarize'> = Omit<
   keyof FieldArguments
 >;
 
-export async function sendQuery(to: Target, request: Request<'query'>): Promise<RangeResult> {
+export async function sendQuery(
+  to: Target,
+  request: Request<'query'>,
+): Promise<RangeResult & { readonly model: Model }> {
   const { model: name, where, orderBy, offset, ...page } = request;
-  const { query, runner } = await prepare(to, { name, where, orderBy });
+  const { model, query, runner } = await prepare(to, { name, where, orderBy });
   const bounds = offset === undefined ? page : { ...page, offset };
-  return only(await runner.pages([query], bounds, to.call));
+  return { ...only(await runner.pages([query], bounds, to.call)), model };
 }
 
 export async function sendSummary(
   to: Target,
-  { model: name, where, aggregate, groupBy, orderBy, first }: Request<'summarize'>,
+  {
+    model: name,
+    where,
+    aggregate,
+    groupBy,
+    orderBy,
+    first,
+  }: Partial<Request<'summarize'>> & { readonly model: string },
 ): Promise<SummaryView & StoreResult> {
   if (!groupBy && (orderBy ?? first) !== undefined)
     throw badInput('Arguments "orderBy" and "first" apply to groups. Add "groupBy".', 'groupBy');
@@ -52,24 +65,43 @@ export async function sendSummary(
   return { ...toSummaryView(named, summary, groupLists[0]), receipt, session };
 }
 
-/** Each call has its own budget of scanned records, as it has its own limit of bytes. */
 async function prepare(
-  { services, call: { caller }, payer }: Target,
+  to: Target,
   { name, where, orderBy }: { name: string; where: unknown; orderBy?: unknown },
 ) {
-  const { schemas, store, clock, random, admission } = services;
+  const { model, models } = await findModel(to, name);
+  const filter = toFilter(model, where, { models, principal: to.call.caller });
+  const query: Query = { model: model.name, filter, order: toOrder(model, orderBy) };
+  return { model, query, runner: createRunner(to, models) };
+}
+
+/** A schema's models by keyspace, and by each of their names. */
+const indexModels = memoize((compiled: CompiledSchema) => {
+  const models = new Map(compiled.models.map((one) => [one.name, one]));
+  const named = withAliasModels(compiled.models).map((one) => [typeNameOf(one), one] as const);
+  return { models, byName: new Map([...models, ...named]) };
+});
+
+/** Returns the tenant's model of this name, and all its models. Throws BAD_USER_INPUT or FORBIDDEN. */
+export async function findModel({ services: { schemas }, call: { caller } }: Target, name: string) {
   const pushed = schemas.getFresh(caller.tenant) ?? (await schemas.find(caller.tenant));
-  const models = new Map(pushed?.compiled.models.map((one) => [one.name, one]));
-  const model =
-    withAliasModels([...models.values()]).find((one) => typeNameOf(one) === name) ??
-    models.get(name);
+  const { models, byName } = indexModels(pushed?.compiled ?? noModels);
+  const model = byName.get(name);
   if (!model) {
     const message = `The schema has no model "${name.slice(0, 64)}". Push one that has it, or use range or find for a keyspace without a model.`;
     throw badInput(message, 'model');
   }
-  const filter = toFilter(model, where, { models, principal: caller });
-  const query: Query = { model: model.name, filter, order: toOrder(model, orderBy) };
-  const runner = createQueryRunner({
+  authorizeKeyspace(caller, model.name);
+  return { model, models };
+}
+
+/** Each call has its own budget of scanned records, as it has its own limit of bytes. */
+export function createRunner(
+  { services, call: { caller }, payer }: Target,
+  models: ReadonlyMap<string, Model>,
+) {
+  const { store, clock, random, admission } = services;
+  return createQueryRunner({
     store,
     caller,
     clock,
@@ -81,7 +113,6 @@ async function prepare(
     openWorkspace: (footprint) => admission.openWorkspace(payer, footprint),
     charge: (cost) => admission.chargeScan(payer, cost),
   });
-  return { model, query, runner };
 }
 
 function toAggregates(

@@ -6,6 +6,7 @@ import { transactionLimits } from '../../../../data/service/transactions/transac
 import type { FieldArguments } from '../../consistency-options.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { checkOptions, type Checked } from './checks.ts';
+import { createModels } from './model-store.ts';
 import { sendQuery, sendSummary } from './queries.ts';
 import { toResponse, withLongContexts, type Completed } from './results.ts';
 import type { StoreCall, StoreScope, Target } from './scope.ts';
@@ -43,6 +44,7 @@ export function createStore(scope: StoreScope): QuorateStore {
     };
   const { entry, entries, page, write, batch, deletion, rangeDeletion } = toResponse;
   return {
+    models: createModels(scope),
     get: method('get', (to, request) => to.get({ ...request, call: to.call }), entry),
     getMany: method('getMany', sendAs('getMany'), entries, keyCount),
     snapshot: method('snapshot', sendSnapshot, toResponse.snapshot, (args) => ({

@@ -1,6 +1,6 @@
 import type { ResponseSizeMeter } from '../../../../data/service/store.ts';
 import { redactError, redactReceipt } from '../../../../security/access/redact.ts';
-import { StoreError } from '../../../../base/errors.ts';
+import { StoreError, textOf } from '../../../../base/errors.ts';
 import type { ChangesArguments } from '../../../../data/feed/change-event.ts';
 import type { BatchItemResult } from '../../../../data/service/store.ts';
 import type { Principal } from '../../../../security/tenancy/principal.ts';
@@ -47,7 +47,8 @@ export class RequestScope implements StoreScope {
     this.#state = stateOf(request);
     this.#isConcealed = actor !== principal && principal.role === 'USER';
     const view = plainView(request, actor);
-    this.#view = this.#isConcealed ? { ...view, receiptOf: redactReceipt } : view;
+    const errorOf = (error: StoreError) => this.#visibleError(error) as StoreError;
+    this.#view = this.#isConcealed ? { ...view, receiptOf: redactReceipt, errorOf } : view;
     const batcher = createReadBatcher(store);
     this.#get = (read) => batcher.load(read);
   }
@@ -171,7 +172,10 @@ export class RequestScope implements StoreScope {
     if (!(redacted instanceof StoreError)) return redacted;
     const { code, phrase, details } = redacted;
     const kept = Object.entries(details).filter(([name]) => !concealedDetails.includes(name));
-    const text = code === 'UNIQUE_VIOLATION' ? concealedViolation : phrase;
+    const { key } = details;
+    const namesKey = typeof key === 'string' && textOf(phrase).includes(JSON.stringify(key));
+    const otherText = namesKey ? `A record that this field uses has the error ${code}.` : phrase;
+    const text = code === 'UNIQUE_VIOLATION' ? concealedViolation : otherText;
     return new StoreError(code, text, Object.fromEntries(kept));
   }
 }

@@ -1,3 +1,4 @@
+import type { StoreError } from '../../../../base/errors.ts';
 import { formatDot } from '../../../../replication/causality/dot.ts';
 import { charsOf } from '../../../../replication/replica/guard/traffic.ts';
 import { withPauses } from '../../../../base/runtime/pauses.ts';
@@ -11,10 +12,13 @@ import type { Entry, FailedItem, Page, Receipt, Sibling, WrittenItem } from './s
 /** The parts of a result that depend on who receives it. */
 export interface View {
   readonly clock: SliceClock;
+  /** The principal whose permissions applied. */
+  readonly caller: service.Caller;
   /** Called with each entry of a response. */
   readonly onEntry?: (entry: service.Entry) => void;
   readonly contextOf: (entry: service.Entry) => string;
   readonly receiptOf: (receipt: service.ClientReceipt) => Receipt;
+  readonly errorOf: (error: StoreError) => StoreError;
 }
 
 export interface Completed<Result> {

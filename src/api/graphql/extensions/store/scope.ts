@@ -76,6 +76,8 @@ export function tokenOf(result: unknown): string | undefined {
 export function plainView({ store, clock }: Services, caller: Principal): View {
   return {
     clock,
+    caller,
+    errorOf: (error) => error,
     contextOf: (entry) => store.contextOf(entry, caller),
     receiptOf: (receipt) => receipt,
   };

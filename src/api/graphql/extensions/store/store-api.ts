@@ -22,12 +22,15 @@ import type {
   TransactOptions,
   UpdateOptions,
 } from './options.ts';
+import type { AnyModels, QuorateModels } from './models-api.ts';
 
 /**
  * The data API for server-side code. Each method takes the arguments of the GraphQL field with the same name, and
  * rejects with `StoreError`. `T` is the type of the keyspace's values; it is not checked at run time.
  */
-export interface QuorateStore {
+export interface QuorateStore<Schema = AnyModels, Hidden = null> {
+  /** The typed operations of the tenant's models, with the same permissions. */
+  readonly models: QuorateModels<Schema, Hidden>;
   readonly get: <T = unknown>(options: GetOptions) => Promise<GetResult<T>>;
   readonly getMany: <T = unknown>(options: GetManyOptions) => Promise<GetManyResult<T>>;
   readonly range: <T = unknown>(options: RangeOptions) => Promise<Page<T>>;

@@ -6,13 +6,18 @@ import type { Services } from '../../request-context.ts';
 import { string } from './checks.ts';
 import { createStore } from './quorate-store.ts';
 import { costOf, plainView, recordCost, subscribe, tokenOf, withMeter } from './scope.ts';
+import type { StoreScope } from './scope.ts';
 import type { QuorateStore } from './store-api.ts';
 
 /**
  * Returns a tenant's store for code that runs outside a request. Each call counts as one request of the tenant. Calls
  * share no session, because they may serve unrelated clients.
  */
-export function createTenantStore(services: Services, tenantName: string): QuorateStore {
+export function createTenantStore(
+  services: Services,
+  tenantName: string,
+  wrap = (scope: StoreScope): StoreScope => scope,
+): QuorateStore {
   const { store, admission } = services;
   const name = string(tenantName, 'tenant');
   const enter = (caller: Principal, cost: number): (() => void) => {
@@ -20,7 +25,7 @@ export function createTenantStore(services: Services, tenantName: string): Quora
     recordCost(services, caller, cost);
     return leave;
   };
-  return createStore({
+  const scope: StoreScope = {
     async run(call, send) {
       const caller = tenantPrincipal(await resolveTenant(services, name));
 
@@ -52,7 +57,8 @@ export function createTenantStore(services: Services, tenantName: string): Quora
         leave();
       }
     },
-  });
+  };
+  return createStore(wrap(scope));
 }
 
 /** Returns a principal that can read and write all of a tenant's data. */

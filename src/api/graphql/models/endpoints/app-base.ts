@@ -28,6 +28,7 @@ import { baseScalarNames, type CompiledSchema } from '../../../../data/models/mo
 import { freeName } from '../../../../data/models/names.ts';
 import { memoize } from '../../../../base/runtime/memoize.ts';
 import { isBuiltInName, rootTypeNames } from '../../../compiler/built-in-names.ts';
+import { builtInTypesOf, modelPartOf } from '../../extensions/models/model-part.ts';
 import { fieldRules, ruleExtension } from '../../field-rules.ts';
 import { ownNamesOf } from '../../../compiler/prefixes.ts';
 
@@ -77,8 +78,9 @@ function createAppBase(base: GraphQLSchema, taken: ReadonlySet<string> | undefin
     // A root type needs a field.
     return taken || Object.keys(servedFields(root)).length > 0 ? copier.copy(root) : undefined;
   };
+  const needed = new Set([...typesOfModels, ...builtInTypesOf(modelPartOf(base))]);
   const isServed = ({ name }: GraphQLNamedType): boolean =>
-    typesOfModels.includes(name) ? taken !== undefined : !isBuiltInName(name);
+    needed.has(name) ? taken !== undefined : !isBuiltInName(name);
   const config = base.toConfig();
   return new GraphQLSchema({
     ...config,

@@ -111,8 +111,8 @@ export function catalogQuery(baseSchema: () => GraphQLSchema): Pick<QueryResolve
 }
 
 /** Returns the custom mutations whose names a client could take for those of a model that it does not know yet. */
-function lookalikesOf({ served }: TenantSchema) {
-  return Object.values(served.base.getMutationType()?.getFields() ?? {}).flatMap((field) => {
+function lookalikesOf({ schema }: TenantSchema) {
+  return Object.values(schema.getMutationType()?.getFields() ?? {}).flatMap((field) => {
     const rule = ruleOfField('Mutation', field);
     return rule?.custom && /^(create|update|upsert|delete)[A-Z]/.test(field.name)
       ? { name: field.name, rule }

@@ -23,7 +23,12 @@ export type PushAction =
   /** Turns a removed model's keyspace into an ordinary one, with all its data. */
   | { readonly kind: 'RELEASE_KEYSPACE'; readonly isPartitioned?: true };
 
-export type PushStep = PushAction & { readonly model: string; readonly description: string };
+export type PushStep = PushAction & {
+  readonly model: string;
+  readonly description: string;
+  /** A sentence for each changed field or rule. A plan shows these instead of the description, if there are any. */
+  readonly details?: readonly string[];
+};
 
 export interface ImpossibleChange {
   readonly model: string;

@@ -2,6 +2,7 @@ import { foldingNote } from '../../../../replication/indexing/definition.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { keyspaceFor, type KeyspaceIndex } from '../../../../data/models/model-keyspace.ts';
 import type { Cascade, Model } from '../../../../data/models/model.ts';
+import { describeFieldChanges, describeRuleChanges } from './describe-changes.ts';
 import type { PushAction, PushStep } from './push-plan.ts';
 import { findSettingChanges } from './setting-changes.ts';
 import { constrainsIds } from '../../../../data/models/protected-fields.ts';
@@ -21,6 +22,11 @@ const order: readonly PushAction['kind'][] = [
   'RELEASE_KEYSPACE',
 ];
 
+const describers: Partial<Record<PushAction['kind'], typeof describeFieldChanges>> = {
+  UPDATE_SHAPE: describeFieldChanges,
+  UPDATE_RULES: describeRuleChanges,
+};
+
 export function planSteps(
   previous: ReadonlyMap<string, Model>,
   models: readonly Model[],
@@ -28,9 +34,13 @@ export function planSteps(
   const kept = new Set(models.map(({ name }) => name));
   const removed = [...previous].filter(([name]) => !kept.has(name));
   return [
-    ...models.flatMap((model) =>
-      actionsFor(previous.get(model.name), model).map((action) => toStep(model.name, action)),
-    ),
+    ...models.flatMap((model) => {
+      const before = previous.get(model.name);
+      return actionsFor(before, model).map((action) => {
+        const details = before && describers[action.kind]?.(before, model);
+        return { ...toStep(model.name, action), ...(details && { details }) };
+      });
+    }),
     ...removed.map(([name, { shape }]) =>
       toStep(name, {
         kind: 'RELEASE_KEYSPACE',

@@ -10,6 +10,8 @@ import type { MutationResolvers } from '../../resolver-types.generated.ts';
 import { orUndefined } from '../../resolvers/arguments.ts';
 import { compileInSteps } from '../../../compiler/compile-schema.ts';
 import { locateModel } from '../../../compiler/locate-model.ts';
+import { noModels } from '../../../../data/models/empty-schema.ts';
+import { describeUnfit, findBroken } from '../../extensions/models/misfits.ts';
 import { readEarlierSchemas } from './earlier-schemas.ts';
 import { reviewSchema } from './review.ts';
 import { allFieldsOf, hasHistory } from '../../../../data/models/stored-forms.ts';
@@ -23,6 +25,21 @@ function dependsOnHistory(schema: CompiledSchema | undefined): boolean {
     (storedNames ?? removedFields) !== undefined ||
     models.some(({ shape }) => allFieldsOf(shape).some(hasHistory))
   );
+}
+
+/** Not even `force` can take a field or a trigger away from a tenant. */
+function checkExtensions(
+  base: GraphQLSchema,
+  before: CompiledSchema | undefined,
+  after: CompiledSchema,
+) {
+  const problems = findBroken(base, before ?? noModels, after).map((one) => ({
+    message: describeUnfit(one),
+    hint: "Change the server's code first, and push once it runs. To rename a model, use @renamed.",
+    line: 1,
+    column: 1,
+  }));
+  if (problems.length > 0) throw schemaRefused(problems);
 }
 
 /** `baseSchema` returns the API without any tenant's models, which `info.schema` may have. */
@@ -45,6 +62,7 @@ export function pushMutations(
       const steps = compileInSteps(sdl, baseSchema(), { allowsEmpty: force, ...earlier });
       const result = await finishInSlices(context.clock, steps);
       if ('problems' in result) throw schemaRefused(result.problems);
+      checkExtensions(baseSchema(), published?.compiled, result.compiled);
       const { warnings } = result;
       // The clients of an existing supergraph may name the types without their prefix.
       const prefixesSubgraph = !published || published.compiled.prefixesSubgraph;

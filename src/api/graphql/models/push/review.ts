@@ -3,10 +3,12 @@ import type { SchemaReview } from '../../../../data/schemas/pushes/push-api.ts';
 import type { RecordCheck } from '../../../../data/service/records/stored-data.ts';
 import { findMissingPath } from '../evolution/data-checks.ts';
 import { planPush } from '../evolution/plan-push.ts';
-import type { DataCheck } from '../evolution/push-plan.ts';
+import type { DataCheck, PushStep } from '../evolution/push-plan.ts';
 import { findStoredMisfit } from './stored-misfit.ts';
 import { describeRemoval, findRemovals } from '../../../compiler/removed-names.ts';
 import { findRenameChanges } from '../../../compiler/rename-changes.ts';
+
+type Line = Pick<PushStep, 'description' | 'details'>;
 
 /** The plan's impossible changes are not passed on, because the push compares those settings with the keyspaces. */
 export function reviewSchema(
@@ -22,7 +24,7 @@ export function reviewSchema(
     stepsFor: (name) =>
       [...renames.steps, ...steps, ...notes]
         .filter(({ model }) => model === name)
-        .map((step) => step.description),
+        .flatMap((step: Line) => (step.details?.length ? step.details : step.description)),
     recordCheckFor(model, isUnchecked) {
       const planned = dataChecks.find((check) => check.model === model.name);
       if (planned) return toRecordCheck(planned);

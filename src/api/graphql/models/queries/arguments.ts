@@ -224,7 +224,13 @@ function toBoolean(value: unknown, at: string): boolean {
   throw invalid(at, 'must be true or false');
 }
 
-function toOperand({ shape }: Model, { type }: Field, value: unknown, at: string): Scalar {
+/** Checks and converts a scalar or an enum value, other than JSON. Throws BAD_USER_INPUT. */
+export function toOperand(
+  { shape }: Model,
+  { type }: Pick<Field, 'type'>,
+  value: unknown,
+  at: string,
+): Scalar {
   const plain = value instanceof Date ? value.toJSON() : given(value, at);
   const exact = exactScalarOf(type);
   const stored = (exact && parseExactValue(exact, plain)) ?? plain;

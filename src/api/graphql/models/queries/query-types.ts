@@ -1,3 +1,4 @@
+import { withArticle } from '../../../../base/runtime/plural.ts';
 import type { TypeDefinitionNode } from 'graphql';
 import {
   exactScalarOf,
@@ -68,7 +69,7 @@ export class QueryTypes {
           : memberFor(relation, this.filter(target), 'The related record exists and matches.');
       });
       const members = [...this.#conditions(model.shape, fieldsOf(model)), ...relations];
-      const description = `Conditions on a ${model.name} record, which must all hold.`;
+      const description = `Conditions on ${withArticle(model.name)} record, which must all hold.`;
       return inputNode(name, description, [...members, ...logic(name, members)]);
     });
   }
@@ -117,7 +118,7 @@ export class QueryTypes {
     return this.#define(type, 'Filter', (name) => {
       const members = this.#conditions(shape, shape.objects[type] ?? []);
       const isNull = member(nameBeside(members, 'isNull'), 'Boolean', operatorDescriptions.isNull);
-      const description = `Conditions on a ${type} value, which must all hold.`;
+      const description = `Conditions on ${withArticle(type)} value, which must all hold.`;
       return inputNode(name, description, [...members, isNull, ...logic(name, members)]);
     });
   }

@@ -9,20 +9,16 @@ import type { Filter } from '../../../../data/queries/query.ts';
 import { withOptions, withTimeLeft } from '../../../../data/service/call.ts';
 import { notFoundError, recordName } from '../../../../data/service/records/record-errors.ts';
 import { requestTimes } from '../../../../data/service/request/request-plan.ts';
-import type { Entry } from '../../../../data/service/store.ts';
+import type { Call, Entry } from '../../../../data/service/store.ts';
 import { readLevelFor } from '../../../../data/service/write/deletions.ts';
 import { toRow } from '../../../query-runner/rows.ts';
 import { pageInfoOf } from '../../resolvers/entries.ts';
-import { toFilter } from '../queries/arguments.ts';
-import { runnerOf } from '../queries/operation-runner.ts';
-import type { Models } from '../reads/connection.ts';
-import type { FieldRequest } from '../root-field.ts';
-import { maxBatchRecords } from './batch-plan.ts';
+import type { QueryRunner } from '../../../query-runner/runner.ts';
+import { maxBatchRecords, type BatchContext } from './batch-plan.ts';
 
 interface Selection {
   readonly model: Model;
-  readonly models: Models;
-  readonly where: unknown;
+  readonly filter: Filter;
   readonly limit: number;
 }
 
@@ -31,11 +27,11 @@ interface Selection {
  * covers them, and a `WriteOptions.checkStored` that repeats the filter. Throws if they are more than `limit`.
  */
 export async function findMatches(
-  { model, models, where, limit }: Selection,
-  { call, context, info }: FieldRequest,
+  { model, filter, limit }: Selection,
+  { call, context, runner }: { call: Call; context: BatchContext; runner: QueryRunner },
 ) {
   const { store, principal, clock, admission } = context;
-  const filter = toFilter(model, where, { models, principal, info });
+  const startMs = clock.monotonicMs();
   const { deadlineMs } = requestTimes(call, clock, admission.timeouts, maxBatchRecords);
   const keyspace = await store.keyspace(principal, model.name);
   if (!keyspace) throw keyspaceNotFound(model.name);
@@ -46,7 +42,7 @@ export async function findMatches(
   let after: string | undefined;
   for (let hasMore = true; hasMore;) {
     const read = withOptions({ ...call, responseSize: undefined }, { ...level, session });
-    const [page] = await runnerOf(context, info, models).pages(
+    const [page] = await runner.pages(
       [{ model: model.name, filter, order: [] }],
       { first: Math.min(maxBatchRecords, limit + 1 - digests.size), after },
       withTimeLeft(read, Math.floor(deadlineMs - clock.monotonicMs())),
@@ -72,7 +68,7 @@ export async function findMatches(
     const message = `${recordName(ref)} has changed since "where" selected it. Send the request again.`;
     return new StoreError('CONTENDED', message, ref);
   };
-  return { ids: [...digests.keys()], session, checkStored };
+  return { ids: [...digests.keys()], session, checkStored, tookMs: clock.monotonicMs() - startMs };
 }
 
 /** Returns the values of the record's own fields that a filter reads, each once. */

@@ -13,6 +13,11 @@ import { newRecordId } from './record-id.ts';
 
 export const maxBatchRecords = 1_000;
 
+export type BatchContext = Pick<
+  RequestContext,
+  'store' | 'clock' | 'random' | 'principal' | 'admission' | 'responseReservation'
+>;
+
 export interface ModelMutation extends TypedMutation {
   readonly isBatch: boolean;
 }
@@ -68,7 +73,7 @@ export function checkBatch({
 export async function planBatch(
   mutation: TypedMutation,
   args: BatchArguments,
-  context: RequestContext,
+  context: BatchContext,
   prefix = '',
 ): Promise<readonly PlannedRecord[]> {
   const { shape } = mutation.model;
@@ -142,7 +147,7 @@ const [bytesPerRecord, bytesPerText] = [1_024, 32];
 
 /** The request's size does not cover this, because one input, or a model's defaults, go into every record. */
 function reserveMemory(
-  { admission, responseReservation }: RequestContext,
+  { admission, responseReservation }: BatchContext,
   write: TransactionWrite,
 ): void {
   const bytes = textsOf(write).reduce(

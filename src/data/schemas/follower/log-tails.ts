@@ -6,7 +6,9 @@ import type {
   KeyRange,
 } from '../../../replication/replica/change-source.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
-import type { Positions } from './cascade-records.ts';
+
+/** A position in each replica's log, by the replica's ID. */
+export type Positions = Readonly<Record<string, ChangePosition>>;
 
 export interface LogBatch {
   readonly changes: readonly Change[];
@@ -14,19 +16,23 @@ export interface LogBatch {
   /** True if changes may have been missed: a log was trimmed or replaced, or a member has joined or left. */
   readonly hasGap: boolean;
   readonly hasMore: boolean;
+  /** True if every member's log was read to its end. */
+  readonly isComplete: boolean;
 }
 
-interface TailPage extends Omit<LogBatch, 'positions'> {
+interface TailPage extends Omit<LogBatch, 'positions' | 'isComplete'> {
   readonly position: ChangePosition | undefined;
 }
 
+type Members = Pick<Cluster, 'members' | 'unconfigured'>;
+
 /** Reads the change logs of all members. A member that does not respond keeps its position until it does. */
 export class LogTails {
-  readonly #cluster: Pick<Cluster, 'members'>;
+  readonly #cluster: Members;
   readonly #sources: () => readonly ChangeSource[];
   readonly #sessions = new Map<string, ChangeSession>();
 
-  constructor(cluster: Pick<Cluster, 'members'>, sources: () => readonly ChangeSource[]) {
+  constructor(cluster: Members, sources: () => readonly ChangeSource[]) {
     this.#cluster = cluster;
     this.#sources = sources;
   }
@@ -36,7 +42,8 @@ export class LogTails {
     const pages = await Promise.all(
       this.#cluster.members.map(async ({ id, state }) => {
         const page = state === 'DOWN' ? undefined : await this.#readPage(id, from[id], ranges);
-        return { id, changes: [], position: from[id], hasGap: false, hasMore: false, ...page };
+        const unread = { changes: [], position: from[id], hasGap: false, hasMore: false };
+        return { id, ...unread, ...page, isComplete: page?.hasMore === false };
       }),
     );
     const departed = Object.keys(from).filter((id) => !pages.some((page) => page.id === id));
@@ -48,6 +55,8 @@ export class LogTails {
       ),
       hasGap: departed.length > 0 || pages.some(({ hasGap }) => hasGap),
       hasMore: pages.some(({ hasMore }) => hasMore),
+      isComplete:
+        this.#cluster.unconfigured.length === 0 && pages.every(({ isComplete }) => isComplete),
     };
   }
 

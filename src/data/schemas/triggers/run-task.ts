@@ -1,0 +1,208 @@
+/** Reads the records of some tasks, calls their handlers, and decides what becomes of each task. */
+import type { LRUCache } from 'lru-cache';
+import { StoreError } from '../../../base/errors.ts';
+import { backoffMs } from '../../../base/runtime/backoff.ts';
+import { latestUs } from '../../../replication/causality/cell.ts';
+import type { Deps } from '../../../replication/coordinator/deps.ts';
+import type { Cluster } from '../../metadata/cluster/cluster.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import type { EntryResult, Store } from '../../service/store.ts';
+import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
+import { maxDepth, type Causes } from './causes.ts';
+import type { Task } from './task-queue.ts';
+import type { HandlerFailure, Handlers, Target } from './trigger-api.ts';
+import { hasWrites, versionOf, type Version } from './versions.ts';
+
+/** The recent history of a record, which saves repeats. Losing it costs only those. */
+export interface Recent {
+  /** The ID of the last version that a log or a read has shown. */
+  readonly shown: string;
+  readonly handled?: Pick<Version, 'id' | 'writtenAtUs'> & { readonly depth: number };
+}
+
+export interface RunDeps {
+  readonly coordinator: Deps;
+  readonly cluster: Cluster;
+  /** The store below access rules and quotas. */
+  readonly store: Store;
+  readonly handlers: Handlers;
+  readonly causes: Causes;
+  /** By `recentKey`. */
+  readonly recent: LRUCache<string, Recent>;
+  /** Has a function that aborts each call in flight. */
+  readonly calls: Set<() => void>;
+}
+
+export interface Subject extends Target {
+  readonly keyspace: Keyspace;
+  /** Returns the time, in Unix ms, before which a version needs no call. */
+  readonly sinceMs: () => number;
+}
+
+export interface Outcome {
+  /** Set if the task must run again. */
+  readonly next?: Task | undefined;
+  /** Set if the handler was due: `OK`, or its failure. */
+  readonly result?: 'OK' | HandlerFailure;
+}
+
+export const handlerTimeoutMs = 30_000;
+const failureBackoff = { initialMs: 1_000, maxMs: 300_000 };
+/** Handlers that write a shared record on a condition fail routinely, and soon succeed. */
+const conflictBackoff = { ...failureBackoff, initialMs: 25 };
+const rereadBackoff = { initialMs: 25, maxMs: 10_000 };
+
+export function recentKey({ tenant, storageName }: Keyspace, key: string): string {
+  return `${tenant}/${storageName}/${key}`;
+}
+
+export function isConflict({ code }: HandlerFailure): boolean {
+  return code === 'CONFLICT' || code === 'CONTENDED';
+}
+
+/** Returns the state that a majority holds of each key, or undefined where it cannot be read. */
+export async function readRecords(
+  { store }: RunDeps,
+  keyspace: Keyspace,
+  keys: readonly string[],
+  level: 'QUORUM' | 'ALL' = 'QUORUM',
+): Promise<readonly (EntryResult | undefined)[]> {
+  const { tenant, name, storageName } = keyspace;
+  const results = await store
+    .getEach({ tenant }, { keyspace: name, keys }, readOptions(keyspace, level), uncached)
+    .catch(unlessUnexpected);
+  return keys.map((_, at) => {
+    const result = results?.[at];
+    if (!result || result instanceof Error) return undefined;
+    return result.entry.keyspace.storageName === storageName ? result : undefined;
+  });
+}
+
+function unlessUnexpected(error: unknown): undefined {
+  if (error instanceof StoreError) return undefined;
+  throw error;
+}
+
+export async function runTask(
+  deps: RunDeps,
+  subject: Subject,
+  task: Task,
+  read: EntryResult | undefined,
+): Promise<Outcome> {
+  const { clock, random } = deps.coordinator;
+  const { keyspace } = subject;
+  const reread = (done: Task): Task => {
+    const dueMs = clock.monotonicMs() + backoffMs(rereadBackoff, task.rereads, random);
+    return { ...done, rereads: task.rereads + 1, dueMs };
+  };
+  const isBehind = read !== undefined && !hasWrites(keyspace, read.entry.cell, task.seen);
+  // The write is usually still on its way to the other replicas.
+  if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
+  const complete = isBehind ? await readFromAll(deps, keyspace, task.key) : read;
+  const result = await handle(deps, subject, task, complete ?? read);
+  if (typeof result === 'object') return { result, next: afterFailure(deps, task, result) };
+  const next = complete ? undefined : reread({ ...task, failures: 0, isFailing: false });
+  return { next, ...(result && { result }) };
+}
+
+/** Brings every write of the key that still exists to a majority. Returns undefined if one may be out of reach. */
+async function readFromAll(deps: RunDeps, keyspace: Keyspace, key: string) {
+  const isDelivered = await checkFallbacks(deps, keyspace, [key]).then(
+    () => true,
+    unlessUnexpected,
+  );
+  return isDelivered ? (await readRecords(deps, keyspace, [key], 'ALL'))[0] : undefined;
+}
+
+/** Returns undefined if this state of the record needs no call. */
+async function handle(
+  deps: RunDeps,
+  subject: Subject,
+  task: Task,
+  read: EntryResult,
+): Promise<Outcome['result']> {
+  const { coordinator, recent } = deps;
+  const name = recentKey(subject.keyspace, task.key);
+  const { entry } = read;
+  // A task that has waited for long may outlive the tombstone of its record.
+  const version = versionOf(entry.cell, coordinator.clock.nowMs()) ?? purgedVersion(subject, task);
+  const { handled } = recent.get(name) ?? {};
+  recent.set(name, { shown: version?.id ?? '', ...(handled && { handled }) });
+  if (!version || version.id === handled?.id) return undefined;
+  if (task.depth >= maxDepth) return loopFailure;
+  const failure = await call(deps, subject, task, { ...read, version: version.id });
+  if (failure) return failure;
+  const { id, writtenAtUs } = version;
+  const { shown = id } = recent.get(name) ?? {};
+  recent.set(name, { shown, handled: { id, writtenAtUs, depth: task.depth } });
+  return 'OK';
+}
+
+function purgedVersion({ sinceMs }: Subject, { seen }: Task): Version | undefined {
+  const writtenAtUs = latestUs(seen);
+  const changedAtMs = writtenAtUs / 1_000;
+  const isOld = changedAtMs < sinceMs();
+  return isOld ? { id: `purged ${writtenAtUs}`, writtenAtUs, changedAtMs } : undefined;
+}
+
+function failureOf(code: string, message: string): HandlerFailure {
+  return { code, summary: message, message };
+}
+
+const loopFailure = failureOf(
+  'LOOP',
+  `The handler was stopped, because ${maxDepth} handlers in a row have caused each other. Write a record only if that changes it.`,
+);
+const timeoutFailure = failureOf(
+  'TIMEOUT',
+  `The handler did not finish within ${handlerTimeoutMs / 1_000} seconds.`,
+);
+const abortFailure = failureOf('ABORTED', 'This gateway no longer runs the triggers.');
+
+function call(
+  { coordinator, handlers, causes, calls }: RunDeps,
+  { trigger, model, keyspace }: Subject,
+  { depth, failures }: Task,
+  read: EntryResult & { readonly version: string },
+): Promise<HandlerFailure | undefined> {
+  const { promise, resolve } = Promise.withResolvers<HandlerFailure | undefined>();
+  let controller: AbortController | undefined;
+  const end = (failure: HandlerFailure | undefined): void => {
+    calls.delete(abort);
+    cancel();
+    controller?.abort();
+    resolve(failure);
+  };
+  const abort = (): void => end(abortFailure);
+  const cancel = coordinator.clock.after(handlerTimeoutMs, () => end(timeoutFailure));
+  calls.add(abort);
+  const cause = { tenant: keyspace.tenant, depth: depth + 1 };
+  void handlers
+    .run({
+      ...{ ...read, trigger, model, attempt: failures + 1 },
+      signal: () =>
+        calls.has(abort) ? (controller ??= new AbortController()).signal : AbortSignal.abort(),
+      write: (request, send) =>
+        calls.has(abort) ? causes.track(cause, request, send) : Promise.reject(endedError()),
+    })
+    .then(end);
+  return promise;
+}
+
+function endedError(): StoreError {
+  const message =
+    'This call of the trigger has ended, so it can no longer write. Await every write before the handler returns.';
+  return new StoreError('FORBIDDEN', message);
+}
+
+function afterFailure({ coordinator }: RunDeps, task: Task, failure: HandlerFailure): Task {
+  if (failure === abortFailure) return task;
+  if (failure === loopFailure) return { ...task, isFailing: true, dueMs: Infinity };
+  const backoff = isConflict(failure) ? conflictBackoff : failureBackoff;
+  return {
+    ...task,
+    failures: task.failures + 1,
+    isFailing: backoffMs(backoff, task.failures) >= failureBackoff.initialMs,
+    dueMs: coordinator.clock.monotonicMs() + backoffMs(backoff, task.failures, coordinator.random),
+  };
+}

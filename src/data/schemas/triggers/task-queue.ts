@@ -1,0 +1,116 @@
+/** The records of one keyspace that wait for their trigger, as far as they are in memory. It does no I/O. */
+import { merge, type VersionVector } from '../../../replication/causality/version-vector.ts';
+
+/** A record whose handler must run. */
+export interface Task {
+  readonly key: string;
+  /** The writes that the logs have shown. The task remains until a majority has them, or no replica does. */
+  readonly seen: VersionVector;
+  /** The number of handlers in a row whose writes led to this one. It is 0 after anybody else's write. */
+  readonly depth: number;
+  /** The consecutive calls of the handler that failed. */
+  readonly failures: number;
+  /** The consecutive reads that failed, or lacked `seen`. */
+  readonly rereads: number;
+  /** Set if its failure is reported. A brief conflict is not. */
+  readonly isFailing: boolean;
+  /** In monotonic time. Infinity if the task was stopped as part of a loop. */
+  readonly dueMs: number;
+}
+
+/** The number of tasks that move to or from storage together. */
+export const pageTasks = 500;
+const maxWaiting = 2 * pageTasks;
+
+export function newTask(change: Pick<Task, 'key' | 'seen' | 'depth'>, nowMs: number): Task {
+  return { ...change, failures: 0, rereads: 0, isFailing: false, dueMs: nowMs };
+}
+
+/** Anybody else's write may have corrected the record, so it ends a wait. A handler's own write does not. */
+function combine(a: Task, b: Task): Task {
+  const [failed, other] = a.failures >= b.failures ? [a, b] : [b, a];
+  const keepsWaiting = failed.failures > 0 && other.depth > 0;
+  return {
+    key: a.key,
+    seen: merge(a.seen, b.seen),
+    depth: Math.min(a.depth, b.depth),
+    failures: failed.failures,
+    rereads: Math.max(a.rereads, b.rereads),
+    isFailing: a.isFailing || b.isFailing,
+    dueMs: keepsWaiting ? failed.dueMs : Math.min(a.dueMs, b.dueMs),
+  };
+}
+
+/** A key can be both running and waiting. It is not taken again until its run has finished. */
+export class TaskQueue {
+  readonly #waiting = new Map<string, Task>();
+  readonly #running = new Map<string, Task>();
+
+  get running(): number {
+    return this.#running.size;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.size + this.#running.size === 0;
+  }
+
+  get isFull(): boolean {
+    return this.#waiting.size > maxWaiting;
+  }
+
+  /** Returns one task for each key, including those that are running. */
+  all(): readonly Task[] {
+    const all = new Map(this.#waiting);
+    for (const task of this.#running.values()) addTo(all, task);
+    return [...all.values()];
+  }
+
+  add(task: Task): void {
+    addTo(this.#waiting, task);
+  }
+
+  /** Marks up to `count` due tasks as running. Without `retries`, it skips those that have failed. */
+  take(count: number, { nowMs, retries }: { nowMs: number; retries: boolean }): readonly Task[] {
+    const taken: Task[] = [];
+    for (const task of this.#waiting.values()) {
+      if (taken.length >= count) break;
+      if (task.dueMs > nowMs || this.#running.has(task.key)) continue;
+      if (task.failures > 0 && !retries) continue;
+      this.#waiting.delete(task.key);
+      this.#running.set(task.key, task);
+      taken.push(task);
+    }
+    return taken;
+  }
+
+  /** Ends the run of a key. `next` is set if it must run again. */
+  finish(key: string, next: Task | undefined): void {
+    this.#running.delete(key);
+    if (next) this.add(next);
+  }
+
+  /** Removes the page of tasks that are due last. */
+  evict(): readonly Task[] {
+    const byDueTime = [...this.#waiting.values()].sort((a, b) => compare(a.dueMs, b.dueMs));
+    const evicted = byDueTime.slice(-pageTasks);
+    for (const { key } of evicted) this.#waiting.delete(key);
+    return evicted;
+  }
+
+  /** Returns true if a stored page that is due at `dueMs` would soon have its turn. */
+  needsPage(dueMs: number): boolean {
+    let earlier = 0;
+    for (const task of this.#waiting.values()) if (task.dueMs <= dueMs) earlier += 1;
+    return earlier < pageTasks / 2;
+  }
+}
+
+function addTo(tasks: Map<string, Task>, task: Task): void {
+  const known = tasks.get(task.key);
+  tasks.set(task.key, known ? combine(known, task) : task);
+}
+
+/** A difference would be NaN for two infinite times. */
+function compare(a: number, b: number): number {
+  return Number(a > b) - Number(a < b);
+}

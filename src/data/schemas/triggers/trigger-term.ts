@@ -1,0 +1,292 @@
+import { LRUCache } from 'lru-cache';
+import { FailureLog } from '../../../base/runtime/failure-log.ts';
+import { forEachLimited, Limiter } from '../../../base/runtime/limiter.ts';
+import { repeat, type Loop } from '../../../base/runtime/loop.ts';
+import type { KeyRange } from '../../../replication/replica/change-source.ts';
+import type { Directory } from '../../metadata/keyspaces/directory.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { directoryRange, rangeOf, storedName } from '../follower/log-follower.ts';
+import { keyOf, systemKeysIn, tenantOf, tenantsOf, type Term } from '../follower/log-follower.ts';
+import type { LogBatch, Positions } from '../follower/log-tails.ts';
+import type { SchemaLookup } from '../pushes/schema-directory.ts';
+import { headRecords } from '../pushes/schema-records.ts';
+import { Backlog } from './backlog.ts';
+import { Causes } from './causes.ts';
+import { KeyspaceWorker, type WorkerDeps } from './keyspace-worker.ts';
+import type { Recent, RunDeps } from './run-task.ts';
+import { targetsOf } from './targets.ts';
+import type { Target } from './trigger-api.ts';
+import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
+
+export interface TermDeps extends Pick<RunDeps, 'coordinator' | 'cluster' | 'store' | 'handlers'> {
+  readonly directory: Directory;
+  readonly schemas: Pick<SchemaLookup, 'reload'>;
+  readonly records: TriggerRecords;
+  readonly lease: { readonly remainingMs: number };
+  /** Called when there is work, so that an idle gateway resumes the normal intervals of its loops. */
+  readonly onWork: () => void;
+}
+
+/** A write reaches its first log within its timeout. The rest of this time allows for clock skew. */
+const loggingDelayMs = 10 * 60_000;
+/** `sinceMs` follows a reading of the clock only after this time, so that a step of the clock cannot overtake a write. */
+const settlingMs = 60_000;
+const advanceEveryMs = 25;
+/** Handlers stop this long before the lease expires. */
+const leaseMarginMs = 200;
+const maxConcurrentIo = 8;
+const schemaRange = rangeOf({ tenant: '$system', storageName: headRecords.name });
+
+/** Runs the triggers of all tenants, for as long as this gateway holds the lease. */
+export class TriggerTerm implements Term {
+  readonly start: Positions;
+  readonly #deps: TermDeps & WorkerDeps;
+  /** Those that this gateway has. */
+  readonly #triggers: Map<string, Registration>;
+  /** By `storedName`. */
+  readonly #workers = new Map<string, KeyspaceWorker>();
+  readonly #busy = new Set<KeyspaceWorker>();
+  /** The stored coverages of the keyspaces that have no worker yet, and the keys of such heads. */
+  #coverages = new Map<string, Coverage>();
+  #heads = new Map<string, { readonly storageName: string }>();
+  #ranges: readonly KeyRange[] = [];
+  /** A moment before a read that reached the end of every log. */
+  #readUpTo: { readonly nowMs: number; readonly monotonicMs: number } | undefined;
+  #lastRead: { readonly nowMs: number; readonly monotonicMs: number } | undefined;
+  #loop: Loop | undefined;
+  #failure: { readonly error: unknown } | undefined;
+  #isActive = true;
+
+  static async open(deps: TermDeps): Promise<TriggerTerm> {
+    const term = new TriggerTerm(deps, await deps.records.startTerm(deps.handlers.names));
+    // An earlier term stores a head before the coverage that relies on it.
+    term.#coverages = new Map(await deps.records.coverages.list());
+    term.#heads = new Map(
+      [...(await deps.records.heads.list())].map(([key, { storageName }]) => [
+        key,
+        { storageName },
+      ]),
+    );
+    await term.#reloadAll();
+    const { clock, log } = deps.coordinator;
+    term.#loop = repeat({ clock, log, name: 'triggers', everyMs: advanceEveryMs }, () =>
+      Promise.resolve(term.#advance()),
+    );
+    return term;
+  }
+
+  private constructor(deps: TermDeps, { term, positions, triggers }: TriggerState) {
+    const { coordinator, handlers, lease } = deps;
+    const limiter = () => new Limiter({ maxRunning: maxConcurrentIo, maxQueued: Infinity });
+    this.start = positions;
+    this.#triggers = new Map(
+      Object.entries(triggers).filter(([name]) => handlers.names.includes(name)),
+    );
+    this.#deps = {
+      ...{ ...deps, term, reads: limiter(), pages: limiter(), calls: new Set() },
+      causes: new Causes(coordinator.hybridClock),
+      failures: new FailureLog(coordinator),
+      recent: new LRUCache<string, Recent>({
+        maxSize: 12_000_000,
+        sizeCalculation: (_recent, name) => 300 + name.length,
+      }),
+      isActive: () => this.#isActive && lease.remainingMs > leaseMarginMs,
+      fail: (error) => {
+        this.#failure ??= { error };
+        this.end();
+      },
+    };
+  }
+
+  get hasUnsavedWork(): boolean {
+    return this.#busy.values().some((worker) => worker.hasUnsavedWork);
+  }
+
+  ranges(): readonly KeyRange[] {
+    const { clock } = this.#deps.coordinator;
+    this.#lastRead = { nowMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
+    return this.#ranges;
+  }
+
+  async consume({ changes, hasGap, isComplete }: LogBatch): Promise<void> {
+    this.#checkNotFailed();
+    if (hasGap) {
+      const generation = this.#deps.coordinator.random.hex(6);
+      for (const [name, one] of this.#triggers) this.#triggers.set(name, { ...one, generation });
+      await this.#reloadAll();
+    } else await this.#reload(tenantsOf(systemKeysIn(changes)));
+    const byKeyspace = Map.groupBy(
+      changes.filter(({ isLock }) => !isLock),
+      storedName,
+    );
+    await forEachLimited(byKeyspace, maxConcurrentIo, async ([name, own]) => {
+      const worker = this.#workers.get(name);
+      if (!worker) return;
+      worker.observe(own);
+      this.#busy.add(worker);
+      this.#deps.onWork();
+      worker.advance();
+      await worker.backlog.spill();
+    });
+    if (isComplete) this.#readUpTo ??= this.#lastRead;
+  }
+
+  async save(positions: Positions): Promise<void> {
+    const { records, term } = this.#deps;
+    this.#checkNotFailed();
+    await forEachLimited([...this.#busy], maxConcurrentIo, (worker) => worker.save());
+    this.#checkNotFailed();
+    this.#advanceSince();
+    await records.saveState({ term, positions, triggers: Object.fromEntries(this.#triggers) });
+    for (const worker of this.#busy) if (worker.isIdle) this.#busy.delete(worker);
+    this.#report();
+  }
+
+  /** Starts no more handlers, and gives those in flight some time to finish. */
+  async drain(timeoutMs: number): Promise<void> {
+    const { coordinator, calls, lease } = this.#deps;
+    const { clock } = coordinator;
+    this.#isActive = false;
+    const untilMs = clock.monotonicMs() + Math.min(timeoutMs, lease.remainingMs - leaseMarginMs);
+    while (calls.size > 0 && clock.monotonicMs() < untilMs) await clock.sleep(10);
+    this.#abortCalls();
+  }
+
+  end(): void {
+    this.#isActive = false;
+    this.#loop?.stop();
+    this.#abortCalls();
+    this.#busy.clear();
+    this.#report();
+  }
+
+  #abortCalls(): void {
+    for (const abort of [...this.#deps.calls]) abort();
+  }
+
+  #checkNotFailed(): void {
+    if (this.#failure) throw this.#failure.error;
+  }
+
+  #advance(): void {
+    const { lease, calls, onWork } = this.#deps;
+    if (calls.size > 0 || this.hasUnsavedWork) onWork();
+    if (lease.remainingMs <= leaseMarginMs) this.#abortCalls();
+    for (const worker of this.#busy) worker.advance();
+  }
+
+  /** A scan needs `sinceMs` to stay where it is. */
+  #advanceSince(): void {
+    const readUpTo = this.#readUpTo;
+    const nowMs = this.#deps.coordinator.clock.monotonicMs();
+    if (!readUpTo || nowMs < readUpTo.monotonicMs + settlingMs) return;
+    this.#readUpTo = undefined;
+    const scanning = [...this.#busy].filter((worker) => !worker.isCovered);
+    for (const [name, one] of this.#triggers) {
+      if (scanning.some(({ subject }) => subject.trigger === name)) continue;
+      const sinceMs = Math.max(this.#sinceMs(name), readUpTo.nowMs - loggingDelayMs);
+      this.#triggers.set(name, { ...one, sinceMs });
+    }
+  }
+
+  /** A time in the future is from a clock that has been corrected since. */
+  #sinceMs(trigger: string): number {
+    const nowMs = this.#deps.coordinator.clock.nowMs();
+    const { sinceMs = 0 } = this.#triggers.get(trigger) ?? {};
+    return sinceMs > nowMs ? nowMs - loggingDelayMs : sinceMs;
+  }
+
+  #report(): void {
+    const { triggerBacklog, triggerFailures } = this.#deps.coordinator.metrics;
+    for (const trigger of this.#triggers.keys()) {
+      const own = [...this.#busy].filter(({ subject }) => subject.trigger === trigger);
+      const sum = (name: 'waiting' | 'failing') => own.reduce((n, { size }) => n + size[name], 0);
+      triggerBacklog.set({ trigger }, sum('waiting'));
+      triggerFailures.set({ trigger }, sum('failing'));
+    }
+  }
+
+  async #reloadAll(): Promise<void> {
+    const all = Map.groupBy(await this.#deps.directory.all(), ({ tenant }) => tenant);
+    const known = tenantsOf([
+      ...this.#workers.keys(),
+      ...this.#heads.keys(),
+      ...this.#coverages.keys(),
+    ]);
+    const withModels = [...all].filter(([, own]) => own.some(({ model }) => model));
+    const tenants = new Set([...known, ...withModels.map(([tenant]) => tenant)]);
+    await this.#reload(tenants, (tenant) => all.get(tenant) ?? []);
+    this.#updateRanges();
+  }
+
+  async #reload(
+    tenants: ReadonlySet<string>,
+    listed?: (tenant: string) => readonly Keyspace[],
+  ): Promise<void> {
+    const { directory, schemas, handlers } = this.#deps;
+    if (tenants.size === 0) return;
+    const workers = Map.groupBy(this.#workers.values(), ({ subject }) => subject.keyspace.tenant);
+    const stored = Map.groupBy([...this.#heads.keys(), ...this.#coverages.keys()], tenantOf);
+    await forEachLimited(tenants, maxConcurrentIo, async (tenant) => {
+      const targets = targetsOf((await schemas.reload(tenant))?.compiled, handlers.names);
+      const keyspaces = listed?.(tenant) ?? (await directory.list(tenant));
+      const followed = keyspaces.filter((one) => !one.isBeingRestored && targets.has(one.name));
+      const isFollowed = ({ subject }: KeyspaceWorker) =>
+        followed.some(({ storageName }) => storageName === subject.keyspace.storageName);
+      const unfollowed = (workers.get(tenant) ?? []).filter((worker) => !isFollowed(worker));
+      for (const worker of unfollowed) await this.#close(worker);
+      const closed = unfollowed.map(({ subject }) => keyOf(subject.keyspace));
+      for (const key of new Set([...closed, ...(stored.get(tenant) ?? [])]))
+        await this.#discardIfDropped(key, keyspaces);
+      for (const keyspace of followed) await this.#follow(keyspace, targets.get(keyspace.name));
+    });
+    this.#updateRanges();
+  }
+
+  #updateRanges(): void {
+    const own = [...this.#workers.values()].map(({ subject }) => rangeOf(subject.keyspace));
+    this.#ranges = [directoryRange, schemaRange, ...own];
+  }
+
+  async #follow(keyspace: Keyspace, target: Target | undefined): Promise<void> {
+    if (!target) return;
+    const { records, term, coordinator } = this.#deps;
+    const key = keyOf(keyspace);
+    const subject = { ...target, keyspace, sinceMs: () => this.#sinceMs(target.trigger) };
+    const worker =
+      this.#workers.get(storedName(keyspace)) ??
+      new KeyspaceWorker(this.#deps, subject, this.#coverages.get(key));
+    const head = this.#heads.delete(key) ? await records.heads.claim(key, term) : undefined;
+    if (head) worker.backlog.resume(head, coordinator.clock.monotonicMs());
+    this.#coverages.delete(key);
+    worker.subject = subject;
+    worker.cover(this.#triggers.get(target.trigger)?.generation ?? '');
+    this.#workers.set(storedName(keyspace), worker);
+    if (!worker.isIdle) this.#busy.add(worker);
+  }
+
+  /** Keeps the backlog, in case the model or its trigger comes back. The keyspace will then need a scan. */
+  async #close(worker: KeyspaceWorker): Promise<void> {
+    const { keyspace } = worker.subject;
+    const key = keyOf(keyspace);
+    worker.close();
+    this.#workers.delete(storedName(keyspace));
+    this.#busy.delete(worker);
+    await worker.save();
+    this.#heads.set(key, keyspace);
+    await this.#deps.records.coverages.remove(key, this.#deps.term);
+  }
+
+  async #discardIfDropped(key: string, keyspaces: readonly Keyspace[]): Promise<void> {
+    const { records, term } = this.#deps;
+    const current = keyspaces.find((keyspace) => keyOf(keyspace) === key);
+    if (!current && this.#coverages.delete(key)) await records.coverages.remove(key, term);
+    const { storageName } = this.#heads.get(key) ?? {};
+    if (storageName === undefined || storageName === current?.storageName) return;
+    const backlog = new Backlog({ records, term, key, storageName });
+    const head = await records.heads.claim(key, term);
+    if (head) backlog.resume(head, 0);
+    await backlog.discard();
+    this.#heads.delete(key);
+  }
+}

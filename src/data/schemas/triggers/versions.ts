@@ -1,0 +1,42 @@
+/** Identifies and dates the states of a record, as the logs and reads show them. It does no I/O. */
+import { hash } from 'node:crypto';
+import {
+  isTombstone,
+  latestUs,
+  pastOf,
+  visibleVersions,
+  type Cell,
+} from '../../../replication/causality/cell.ts';
+import { includes, type VersionVector } from '../../../replication/causality/version-vector.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { policies } from '../../metadata/policies.ts';
+
+export interface Version {
+  /** The same on every replica that has the same writes. Consensus rounds that write nothing leave it as it is. */
+  readonly id: string;
+  /** The time of the newest write. */
+  readonly writtenAtUs: number;
+  /** The time of the last write, consensus round or expiry, in Unix ms. */
+  readonly changedAtMs: number;
+}
+
+/** Returns undefined if the key has never been written. */
+export function versionOf(cell: Cell, nowMs: number): Version | undefined {
+  const versions = visibleVersions(cell);
+  const [newest] = versions;
+  if (!newest) return undefined;
+  let changedAtMs = latestUs(pastOf(cell)) / 1_000;
+  const writes = versions.map((version) => {
+    const { writeId, writtenAtUs, expiresAtMs = Infinity } = version;
+    if (expiresAtMs <= nowMs) changedAtMs = Math.max(changedAtMs, expiresAtMs);
+    return `${writeId} ${writtenAtUs} ${isTombstone(version, nowMs)}`;
+  });
+  const id = hash('sha1', writes.sort().join('\n'), 'base64');
+  return { id, writtenAtUs: newest.writtenAtUs, changedAtMs };
+}
+
+/** Returns true if the cell has these writes, or later ones that replace them. */
+export function hasWrites({ conflicts }: Keyspace, cell: Cell, seen: VersionVector): boolean {
+  const past = pastOf(cell);
+  return policies[conflicts].isLww ? latestUs(past) >= latestUs(seen) : includes(past, seen);
+}
