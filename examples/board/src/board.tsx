@@ -14,6 +14,8 @@ import { useReport } from './notices.tsx';
 import { Avatar, Members } from './people.tsx';
 import { statuses } from './statuses.ts';
 
+const timeFormat = new Intl.DateTimeFormat('en-US', { dateStyle: 'medium', timeStyle: 'short' });
+
 interface Props {
   board: BoardFieldsFragment;
   me: string;
@@ -26,6 +28,11 @@ export function Board(props: Props) {
     <>
       <div className="board-title">
         <h1>{board.name}</h1>
+        {board.activeAt && (
+          <time className="active" dateTime={board.activeAt}>
+            Last active {timeFormat.format(new Date(board.activeAt))}
+          </time>
+        )}
         <Members board={board} me={me} />
       </div>
       <div className="columns">
@@ -69,6 +76,7 @@ function Column({ column, board, me, onEdit }: Props & { column: (typeof statuse
             <button className="title" onClick={() => onEdit(task)}>
               {task.title}
             </button>
+            {task.number !== null && <span className="number">#{task.number}</span>}
             <Avatar name={task.assignee?.name} />
             <Due task={task} />
             <button

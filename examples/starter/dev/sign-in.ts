@@ -1,5 +1,6 @@
 /** DEVELOPMENT ONLY. It gives anyone a token for any user, without a password. It is not part of the build. */
 import type { Connect, Plugin } from 'vite';
+import { claimsAdvice, parseClaims } from '../src/claims.ts';
 import { gatewayUrl } from './gateway.ts';
 
 interface Result {
@@ -7,14 +8,17 @@ interface Result {
   readonly errors?: readonly [{ readonly message: string }];
 }
 
-async function createToken(sub: string | null): Promise<{ status: number; body: object }> {
+async function createToken(query: URLSearchParams): Promise<{ status: number; body: object }> {
+  const sub = query.get('user');
+  const claims = parseClaims(query.get('claims') ?? '');
+  if (!claims) return { status: 400, body: { message: claimsAdvice } };
   try {
     const response = await fetch(`${gatewayUrl}/graphql`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({
         query: 'mutation ($claims: JSON) { createUserToken(claims: $claims) { token } }',
-        variables: { claims: sub === null ? null : { sub } },
+        variables: { claims: sub === null ? null : { ...claims, sub } },
       }),
     });
     const { data, errors } = (await response.json()) as Result;
@@ -26,13 +30,12 @@ async function createToken(sub: string | null): Promise<{ status: number; body: 
   }
 }
 
-/** Serves `POST /dev-sign-in?user=ID` from Vite's local servers. Without `user`, the token is a visitor's. */
+/** Serves `POST /dev-sign-in?user=ID&claims=JSON` from Vite's local servers. Without `user`, the token is a visitor's. */
 export function devSignIn(): Plugin {
   const install = ({ middlewares }: { middlewares: Connect.Server }): void => {
     middlewares.use('/dev-sign-in', ({ method, url = '' }, response, next) => {
       if (method !== 'POST') return next();
-      const user = new URLSearchParams(url.split('?')[1]).get('user');
-      void createToken(user).then(({ status, body }) => {
+      void createToken(new URLSearchParams(url.split('?')[1])).then(({ status, body }) => {
         response.writeHead(status, { 'content-type': 'application/json' });
         response.end(JSON.stringify(body));
       });

@@ -1,4 +1,4 @@
-/** Runs the Quorate command in its arguments, then Vite. Regenerates the types when the schema or an operation changes. */
+/** Runs the Quorate command in its arguments, then Vite. Regenerates the types when the API or an operation changes. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -48,13 +48,14 @@ function followOutput(): Promise<string> {
       }
       if (stage !== 'banner') console.log(line);
       else if (line.startsWith('Press Ctrl-C')) stage = 'running';
-      if (stage === 'running' && line.startsWith('Pushed ')) void generateTypes();
+      if (stage === 'running' && /^(Pushed|Reloaded) /.test(line)) void generateTypes();
     });
   });
 }
 
 const url = await followOutput();
 process.env['QUORATE_URL'] = url;
+process.env['VITE_CONSOLE'] = `${url}/console`;
 await generateTypes();
 const vite = await createServer({ clearScreen: false });
 // Vite's own listener would exit before Quorate has stopped.

@@ -1,8 +1,17 @@
 import { useId, useState, type ReactNode } from 'react';
 
+const timeFormat = new Intl.DateTimeFormat(undefined, {
+  month: 'short',
+  day: 'numeric',
+  hour: 'numeric',
+  minute: '2-digit',
+});
+
 interface TodoItemProps {
   title: string;
   isDone: boolean;
+  /** The trigger in server.ts sets this a moment after `isDone`. */
+  doneAt: string | null;
   onToggle: () => void;
   onEdit: () => void;
   onDelete: () => void;
@@ -10,7 +19,8 @@ interface TodoItemProps {
   children: ReactNode;
 }
 
-export function TodoItem({ title, isDone, onToggle, onEdit, onDelete, children }: TodoItemProps) {
+export function TodoItem(props: TodoItemProps) {
+  const { title, isDone, doneAt, onToggle, onEdit, onDelete, children } = props;
   // The focus returns to the Edit button when the form closes.
   const [wasEdited, setWasEdited] = useState(false);
   if (children) return <li onFocus={() => setWasEdited(true)}>{children}</li>;
@@ -20,6 +30,9 @@ export function TodoItem({ title, isDone, onToggle, onEdit, onDelete, children }
         <input type="checkbox" checked={isDone} onChange={onToggle} />
         {title}
       </label>
+      {isDone && doneAt && (
+        <time dateTime={doneAt}>Done {timeFormat.format(new Date(doneAt))}</time>
+      )}
       <button className="icon" aria-label={`Edit ${title}`} autoFocus={wasEdited} onClick={onEdit}>
         <svg viewBox="0 0 20 20">
           <path d="m3.5 16.5 1-4 9-9 3 3-9 9zM11.5 5.5l3 3" />

@@ -1,15 +1,28 @@
 import { useMutation } from '@apollo/client/react';
 import { fieldErrors } from 'quorate-client/react';
 import { useState } from 'react';
-import { CreateTodoDocument, DeleteTodoDocument, UpdateTodoDocument } from './api.generated.ts';
+import {
+  CreateTodoDocument,
+  DeleteTodoDocument,
+  UpdateTodoDocument,
+  type ReceiptFieldsFragment,
+} from './api.generated.ts';
+import { LastWrite } from './last-write.tsx';
 import { TitleForm, TodoItem } from './todo-item.tsx';
 import { TodoList } from './todo-list.tsx';
 
 /** A mutation appears immediately and is rolled back if it fails. Offline it stays pending, so nothing awaits it. */
 export function Todos({ ownerId }: { ownerId: string }) {
-  const [createTodo] = useMutation(CreateTodoDocument);
-  const [updateTodo] = useMutation(UpdateTodoDocument);
-  const [deleteTodo] = useMutation(DeleteTodoDocument);
+  const [receipt, setReceipt] = useState<ReceiptFieldsFragment>();
+  const [createTodo] = useMutation(CreateTodoDocument, {
+    onCompleted: (data) => setReceipt(data.createTodo.receipt),
+  });
+  const [updateTodo] = useMutation(UpdateTodoDocument, {
+    onCompleted: (data) => setReceipt(data.updateTodo.receipt),
+  });
+  const [deleteTodo] = useMutation(DeleteTodoDocument, {
+    onCompleted: (data) => setReceipt(data.deleteTodo.receipt),
+  });
   const [draft, setDraft] = useState('');
   const [edit, setEdit] = useState<{ id: string; title: string }>();
   const [failure, setFailure] = useState<{ verb: string; title: string; error: Error }>();
@@ -57,11 +70,12 @@ export function Todos({ ownerId }: { ownerId: string }) {
         </p>
       )}
       <TodoList ownerId={ownerId}>
-        {({ id, title, isDone }) => (
+        {({ id, title, isDone, doneAt }) => (
           <TodoItem
             key={id}
             title={title}
             isDone={isDone}
+            doneAt={doneAt}
             onToggle={() =>
               report('update', title, updateTodo({ variables: { id, input: { isDone: !isDone } } }))
             }
@@ -88,6 +102,7 @@ export function Todos({ ownerId }: { ownerId: string }) {
           </TodoItem>
         )}
       </TodoList>
+      {receipt && <LastWrite receipt={receipt} />}
     </>
   );
 }
