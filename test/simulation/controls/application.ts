@@ -17,6 +17,7 @@ import type { World } from '../world/world.ts';
 import type { Control } from './controls.ts';
 import type { Defects } from './defects.ts';
 import { onOldReplicas } from './feeds.ts';
+import { silentAboutTrimming } from './logs.ts';
 import { withOverrides } from './stores.ts';
 import { finish } from '../../../src/base/runtime/time-slices.ts';
 import { memoize } from '../../../src/base/runtime/memoize.ts';
@@ -273,6 +274,14 @@ function blankingCountDigests(): Defects {
   };
 }
 
+function ignoringFailedCalls(): Defects {
+  return { handlers: (real) => ({ ...real, run: (call) => real.run(call).then(() => undefined) }) };
+}
+
+function ignoringVersions(): Defects {
+  return { handlers: (real) => ({ ...real, run: (call) => real.run({ ...call, version: '' }) }) };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -357,6 +366,21 @@ export const applicationControls: readonly Control[] = [
     ...{ scenario, violation: /final audit .* misses import/ },
     script: importAfterPartialPurge,
     defects: purgingHiddenVersions,
+  },
+  {
+    name: 'triggers do not scan after a gap in the logs',
+    ...{ scenario, violation: /^the trigger of .* misses the last state/ },
+    defects: () => ({ triggerLog: silentAboutTrimming }),
+  },
+  {
+    name: 'a trigger that has failed is not called again',
+    ...{ scenario, violation: /^the trigger of .* did not finish/ },
+    defects: ignoringFailedCalls,
+  },
+  {
+    name: "a trigger's idempotency key ignores the state",
+    ...{ scenario, violation: /^the idempotency key .* comes with different states/ },
+    defects: ignoringVersions,
   },
   {
     name: 'a query misses half of a split range',

@@ -1,5 +1,6 @@
 import type { AssembledStore, StoreOptions } from '../../../src/app/assembly/store.ts';
 import type { Store } from '../../../src/data/service/store.ts';
+import type { Handlers } from '../../../src/data/schemas/triggers/trigger-api.ts';
 import type { Feed } from '../../../src/data/feed/feed.ts';
 import type { FeedDeps } from '../../../src/data/feed/feed-options.ts';
 import type { MemoryReplica } from '../../support/memory-replica/memory-replica.ts';
@@ -33,6 +34,10 @@ export interface Defects {
   readonly idInputs?: { readonly user?: string; readonly input?: object };
   /** Wraps each change log. */
   readonly log?: (source: ChangeSource) => ChangeSource;
+  /** Wraps each change log that the triggers follow. */
+  readonly triggerLog?: (source: ChangeSource) => ChangeSource;
+  /** Wraps the handlers of the triggers. */
+  readonly handlers?: (real: Handlers) => Handlers;
   /** Wraps the feed. */
   readonly feed?: (feed: Feed, world: World) => Feed;
   /** Wraps the feed above the access rules, which the GraphQL engine uses. */

@@ -2,6 +2,11 @@ import { assembleAccess } from '../../../src/app/assembly/access.ts';
 import { startCascades } from '../../../src/app/assembly/cascades.ts';
 import { assembleSchemas } from '../../../src/app/assembly/schemas.ts';
 import type { AssembledStore } from '../../../src/app/assembly/store.ts';
+import { startTriggers } from '../../../src/app/assembly/triggers.ts';
+import {
+  createHandlers,
+  type QuorateTriggers,
+} from '../../../src/api/graphql/extensions/triggers.ts';
 import { AuditLog } from '../../../src/security/audit/audit-log.ts';
 import { formatResult } from '../../../src/api/gateway/graphql-http/result-text.ts';
 import type { DocumentPolicy } from '../../../src/api/graphql/documents/document-admission.ts';
@@ -34,6 +39,8 @@ export interface ApiOptions {
   readonly quotaOf?: () => object;
   readonly policy?: DocumentPolicy | undefined;
   readonly queryLimits?: Admission['queryLimits'];
+  /** Returns a gateway's handlers. They stop when it is killed, like all its work. */
+  readonly triggers?: (gateway: Gateway) => QuorateTriggers;
 }
 
 /** A gateway's GraphQL engine, with the background work of typed models. Responses are what a client would parse. */
@@ -45,7 +52,7 @@ export class Api {
   constructor(
     world: World,
     gateway: Gateway,
-    { quotaOf = () => noQuota, policy, queryLimits }: ApiOptions = {},
+    { quotaOf = () => noQuota, policy, queryLimits, triggers }: ApiOptions = {},
   ) {
     const { process, store } = gateway;
     // Lookups and cascades use the assembled store, so a control must replace that too.
@@ -77,6 +84,12 @@ export class Api {
       audit: new AuditLog({ ...deps, signer, entries: new MemoryLog() }),
       tenants: { getOwnTenant: ({ tenant }) => ({ storedName: tenant }) },
     };
+    if (triggers) {
+      const { triggerLog = (source) => source, handlers = (real) => real } = world.options.defects;
+      const logs = sources.map(triggerLog);
+      const real = createHandlers(this.#services, triggers(gateway));
+      startTriggers(assembled, handlers(real), { sources: () => logs });
+    }
     this.#engine = createEngine(this.#services, defaultLimits, {
       introspection: 'everything',
       policy: policy ?? { trusted: 'off' },

@@ -4,6 +4,7 @@ import type { World } from '../../world/world.ts';
 import type { Application } from './application.ts';
 import { Team } from './team.ts';
 import { trapsOf } from './traps.ts';
+import { triggersOf } from './triggers.ts';
 
 export type Episode = (app: Application, world: World) => Promise<void>;
 
@@ -64,6 +65,25 @@ export const raceCascade: Episode = async (app, world) => {
   trapsOf(world).clear();
   await Promise.all(moves);
   down.recover();
+};
+
+/** The gateway that runs the triggers is killed. Records change, and every log is trimmed before another takes over. */
+export const trimUnreadLogs: Episode = async (app, world) => {
+  const team = new Team(app);
+  const [edited, removed] = await Promise.all([team.add('Board'), team.add('Board')]);
+  if (!edited || !removed) return;
+  await app.think(300);
+  const { leader } = triggersOf(world);
+  if (leader >= 0) await world.replaceGateway(leader);
+  await Promise.all([
+    team.add('Task', edited),
+    app.insist(app.client.update(atQuorum(edited), edited, team.edit(edited))),
+    app.insist(app.client.delete(atQuorum(removed), removed)),
+  ]);
+  // The last replica's copy of a write would otherwise be logged after the gap.
+  await world.sleep(500);
+  world.note('every change log is trimmed');
+  for (const { log } of world.servers) log.trim(Infinity);
 };
 
 /** Returns the board of a new team that has its children, and the empty one. */

@@ -9,7 +9,7 @@ import { Cuts } from '../../world/cuts.ts';
 import { Moves } from '../../world/moves.ts';
 import type { World } from '../../world/world.ts';
 import { crossingMs } from '../regions/geography.ts';
-import { crossRetries, raceCascade, strandMove } from './episodes.ts';
+import { crossRetries, raceCascade, strandMove, trimUnreadLogs } from './episodes.ts';
 import { OpenPages } from './pages.ts';
 import { application, applicationOf, firstPhase, recover, secondPhase, setup } from './scenario.ts';
 
@@ -59,7 +59,7 @@ export const applicationGrowing: Scenario = {
       await moves.settle();
     } while (!hasGrown(world) && world.problems.length === 0);
     await pages.close();
-    for (const episode of [crossRetries, app.pick([strandMove, raceCascade])]) {
+    for (const episode of [crossRetries, app.pick([strandMove, raceCascade]), trimUnreadLogs]) {
       if (world.admit()) await episode(app, world);
       await recover(world);
     }

@@ -6,6 +6,7 @@ import {
   type Fields,
   type Subject,
 } from '../../checkers/application/history.ts';
+import { findReusedKeys } from '../../checkers/application/triggers.ts';
 import type { Scenario } from '../../scenario.ts';
 import { AntiEntropy } from '../../world/anti-entropy.ts';
 import type { Gateway } from '../../world/gateway.ts';
@@ -14,13 +15,14 @@ import { Nemesis, type Faults } from '../../world/nemesis.ts';
 import type { World } from '../../world/world.ts';
 import { geographyOf, initialCopies } from '../regions/geography.ts';
 import { Application } from './application.ts';
-import { crossRetries, raceCascade, strandMove } from './episodes.ts';
+import { crossRetries, raceCascade, strandMove, trimUnreadLogs } from './episodes.ts';
 import { openLivePage } from './live-page.ts';
 import { addKeepsake, importOf, readInEveryWay, repeatWrite, work } from './operations.ts';
 import type { Stage } from './schema.ts';
 import { SimulatedDriver, tenant } from './simulated-driver.ts';
 import { Team } from './team.ts';
 import { trapsOf } from './traps.ts';
+import { allModels, triggersOf } from './triggers.ts';
 import { Cards } from './cards.ts';
 import { Marks, readMarks } from './marks.ts';
 
@@ -58,7 +60,7 @@ export const application: Scenario = {
   name: 'application',
   guarantee: 'a typed application loses and leaks nothing',
   checker:
-    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record',
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers',
   setting: {
     weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
     requestMs: 600,
@@ -75,7 +77,7 @@ export const application: Scenario = {
   async clients(world) {
     const app = applicationOf(world);
     await firstPhase(world);
-    for (const episode of [crossRetries, strandMove, raceCascade]) {
+    for (const episode of [crossRetries, strandMove, raceCascade, trimUnreadLogs]) {
       await recover(world);
       if (world.admit()) await episode(app, world);
     }
@@ -85,6 +87,7 @@ export const application: Scenario = {
   afterwards: (world) => secondPhase(world),
   check(world) {
     const { app, purged } = runs.get(world)!;
+    const { calls } = triggersOf(world);
     const idle = [
       ...activityOf(app.history),
       ['purges', purged],
@@ -94,22 +97,30 @@ export const application: Scenario = {
           .length,
       ],
       ['queries of cards', app.history.tallies.length],
+      ['calls of triggers', calls.length],
     ].filter(([, count]) => count === 0);
-    return [...checkApplication(app.history), ...idle.map(([name]) => `too few ${name}`)];
+    return [
+      ...checkApplication(app.history),
+      ...findReusedKeys(calls),
+      ...idle.map(([name]) => `too few ${name}`),
+    ];
   },
 };
 
 export async function setup(world: World, { isScaled = false } = {}): Promise<void> {
   const { minimumWriteLevel, losesDisks } = traitsOf(world.options.seed);
   const hasRegions = world.options.regions !== undefined;
-  const app = new Application(new SimulatedDriver(world), world.randomFor('application'), {
+  const driver = new SimulatedDriver(world, {
+    triggers: (gateway) => triggersOf(world).handlersAt(gateway),
+  });
+  const app = new Application(driver, world.randomFor('application'), {
     ...{ minimumWriteLevel, hasRegions, isScaled, draftField: 'draft' },
     regions: hasRegions ? initialCopies(world).regions : undefined,
   });
   app.history.mayLoseDisks = losesDisks;
   await app.insistOnPush('first');
   const [{ assembled }] = world.gateways;
-  for (const name of [...modelNames, 'Card', 'Mark'])
+  for (const name of allModels)
     world.keyspaces.push(await assembled.directory.reload(tenant, name));
   const team = new Team(app);
   await team.fill(2);
@@ -140,6 +151,8 @@ export async function secondPhase(
   const { app } = run;
   app.confirmRemoval();
   await readInEveryWay(app, run.keepsake);
+  // The purge skips more time than a tombstone is kept for a trigger.
+  await triggersOf(world).audit(app);
   run.purged = await purgeTombstones(world, app);
   const next = new Team(app);
   await next.fill(1);
@@ -153,6 +166,7 @@ export async function secondPhase(
   await app.audit('final audit', { level: 'ALL', withinMs: 40_000 });
   while (!(await readMarks(app, app.history.marks, { level: 'ALL' }))) await world.sleep(700);
   world.problems.push(...(await closePage()));
+  await triggersOf(world).audit(app);
 }
 
 export const applicationOf = (world: World): Application => runs.get(world)!.app;
