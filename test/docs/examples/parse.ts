@@ -76,7 +76,10 @@ function validate({ line, language, directive, argument }: Example, previous?: E
     fail('variables must follow a graphql block');
   if (directive === 'skip' || directive === 'file') {
     if (argument === '') fail(`"${directive}" needs an argument`);
-  } else if (![...runnableLanguages, ...dataLanguages].includes(language)) {
+  } else if (
+    directive !== 'extensions' &&
+    ![...runnableLanguages, ...dataLanguages].includes(language)
+  ) {
     fail(`cannot run a block in "${language}"; mark it with <!-- test: skip REASON -->`);
   }
 }

@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,13 +39,18 @@ export function findMissingPrograms(examples: readonly Example[]): string[] {
 
 /** Returns the settings and extensions that a page's gateway starts with. */
 export async function gatewaySetupOf(examples: readonly Example[]) {
-  const [settings, source] = ['settings', 'extensions'].map(
-    (name) => examples.find(({ directive }) => directive === name)?.code,
+  const blocksOf = (name: string) => examples.filter(({ directive }) => directive === name);
+  const modules = await Promise.all(
+    blocksOf('extensions').map(
+      ({ code }) =>
+        import(`data:text/javascript,${encodeURIComponent(stripTypeScriptTypes(code))}`),
+    ),
   );
-  const exports = source && (await import(`data:text/javascript,${encodeURIComponent(source)}`));
+  const triggers = Object.assign({}, ...modules.map((one) => one.triggers));
+  const exports = Object.assign({}, ...modules, { triggers });
   return {
-    settings: parseYaml(settings ?? '{}'),
-    extensions: exports && toExtensions(exports, 'the page'),
+    settings: parseYaml(blocksOf('settings')[0]?.code ?? '{}'),
+    extensions: modules.length > 0 ? toExtensions(exports, 'the page') : undefined,
   };
 }
 
@@ -98,9 +104,10 @@ class Runner {
 
   async run(example: Example): Promise<void> {
     const { language, directive, argument, expected } = example;
-    if (directive === 'settings' || directive === 'extensions') return;
+    if (directive === 'settings' || (directive === 'extensions' && argument === '')) return;
     const code = this.#substitute(example.code);
-    if (directive === 'file') return this.#write(`work/${argument}`, code);
+    if (directive === 'file' || directive === 'extensions')
+      return this.#write(`work/${argument}`, code);
     if (directive === 'background') return this.#startBackground(code);
     if (directive === 'background-output') return this.#checkBackground(example.code);
     if (language === 'graphql') return this.#runGraphql(code, example);
@@ -210,7 +217,7 @@ class Runner {
   #substitute(code: string): string {
     return code
       .replaceAll(/<[a-z][a-z-]*>/g, (name) => this.#captures.get(name) ?? name)
-      .replaceAll(/(?:127\.0\.0\.1|localhost):4000/g, new URL(this.#origin).host);
+      .replaceAll(/(?:127\.0\.0\.1|localhost):4000\b/g, new URL(this.#origin).host);
   }
 
   #normalize(output: string): string {
