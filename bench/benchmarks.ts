@@ -73,6 +73,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: 'Transfers of 64 clients that compete for 10 accounts',
     options: partOptions,
   },
+  triggers: {
+    summary: "A trigger's cost to writes, its delay, and the heap beside a large backlog",
+    options: `[--only rates,delay,backlog] [--records 100000] ${partOptions}`,
+  },
 };
 
 const overview = `Usage: npm run bench -- [NAME] [options]

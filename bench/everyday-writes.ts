@@ -2,11 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import { signIn, startGateway } from './datasets/setup.ts';
 import type { Running } from './harness/contender.ts';
-import { filler, userAt, type Load } from './harness/load.ts';
+import { filler, userAt } from './harness/load.ts';
 import { valueBytes, type Options } from './harness/options.ts';
 import { post } from './harness/post.ts';
+import { repeat } from './harness/repeat.ts';
 import { runParts } from './harness/run-parts.ts';
-import { median } from './harness/table.ts';
 import { compare, type Case } from './models/rounds.ts';
 import { roundTripMs, summarize } from './models/writes.ts';
 
@@ -72,25 +72,6 @@ function casesOf(running: Running, clients: number, requests: Record<string, Sen
     baseline: name === baseline ? undefined : baseline,
     run: (seconds) => repeat(() => send(turn++), clients, seconds),
   }));
-}
-
-async function repeat(
-  send: () => Promise<unknown>,
-  clients: number,
-  seconds: number,
-): Promise<Load> {
-  const startMs = performance.now();
-  const latencies: number[] = [];
-  const client = async (): Promise<void> => {
-    for (let nowMs = startMs; nowMs < startMs + 1_000 * seconds; nowMs = performance.now()) {
-      await send();
-      latencies.push(performance.now() - nowMs);
-    }
-  };
-  await Promise.all(Array.from({ length: clients }, client));
-  const requests = latencies.length;
-  const perSecond = (1_000 * requests) / (performance.now() - startMs);
-  return { requests, perSecond, p50Ms: median(latencies), p99Ms: NaN };
 }
 
 async function upserts(app: App, options: Options): Promise<void> {

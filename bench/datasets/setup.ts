@@ -22,7 +22,7 @@ const itemsPerRequest = 200;
 /** Starts a gateway on three databases of its own, or on three in each of `regions`. */
 export async function startGateway(
   options: Options,
-  variant: Pick<ProductOptions, 'regions'> = {},
+  variant: Pick<ProductOptions, 'regions' | 'settings'> = {},
 ): Promise<Running> {
   const directory = mkdtempSync(join(options.directory, 'cluster-'));
   chmodSync(directory, 0o755);
