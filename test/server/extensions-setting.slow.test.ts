@@ -85,7 +85,7 @@ describe('an invalid module', () => {
     [
       'exports nothing known',
       'export const schema = 1;',
-      /none of typeDefs, resolvers and plugins/,
+      /none of typeDefs, resolvers, triggers and plugins/,
     ],
     ['misspells an export', 'export const plugin = [];', /"plugin"; did you mean "plugins"/],
     [

@@ -3,7 +3,6 @@ import type { Loop } from '../../base/runtime/loop.ts';
 import { createCascadeFollower } from '../../data/schemas/cascades/cascade-follower.ts';
 import { CascadeJobs } from '../../data/schemas/cascades/cascade-jobs.ts';
 import { CascadeRecords } from '../../data/schemas/cascades/cascade-records.ts';
-import type { LogFollower } from '../../data/schemas/follower/log-follower.ts';
 import type { AssembledStore } from './store.ts';
 
 export interface CascadeOptions {
@@ -20,12 +19,12 @@ export function startCascades(
   const { deps: coordinator, cluster, directory, store, jobs, purgeGuard } = assembled;
   const records = new CascadeRecords(coordinator, cluster);
   const deps = { coordinator, cluster, directory, store, records };
-  const kind = new CascadeJobs({ ...deps, isLeading: () => follower.isLeading });
+  const kind = new CascadeJobs({ ...deps, isLeading: (): boolean => follower.isLeading });
   const wake = (): void => {
     kind.wake();
     onWork?.();
   };
-  const follower: LogFollower = createCascadeFollower({ ...deps, sources, onWork: wake });
+  const follower = createCascadeFollower({ ...deps, sources, onWork: wake });
   purgeGuard.onUnfinished = (link, parent) => records.add(link, { deleted: [parent] });
   store.health.listStuckJobs = () => kind.listStuck();
   const loops = [follower.start(), jobs.start(kind)];

@@ -124,10 +124,14 @@ export class TenantDirectory {
   async ensure(name: string): Promise<Tenant | undefined> {
     const existing = await this.find(name);
     if (existing) return existing;
-    await this.#records.change(name, (current) =>
-      current ? undefined : this.#newRecord(current, {}),
-    );
-    return this.find(name);
+    // If another gateway creates it first, the cache still says that it is missing.
+    let latest: TenantRecord | undefined;
+    const created = await this.#records.change(name, (current) => {
+      latest = current;
+      return current ? undefined : this.#newRecord(current, {});
+    });
+    const record = created ?? latest;
+    return record && tenantOf(name, record);
   }
 
   async setQuota(name: string, quota: Quota): Promise<Tenant> {

@@ -56,7 +56,7 @@ describe('invalid typeDefs are refused with their source', () => {
     ['Type Role is built in and cannot be extended', 'extend enum Role { OWNER }'],
     ['only one type named "A"', ['scalar A', 'scalar A']],
     ['"Query.hello" can only be defined once', [hello, hello]],
-    ['Unknown type "Missing"', 'type A { a: Missing }'],
+    ['Unknown type "string"', 'type A { a: string }'],
     ['Interface field I.a expected but A', 'interface I { a: Int } type A implements I { b: Int }'],
     ['kind SchemaDefinition', 'schema { query: A } type A { a: Int }'],
     ['kind OperationDefinition', '{ hello }'],

@@ -1,7 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { buildSchema, parse } from 'graphql';
 import { assembleAccess } from '../../../src/app/assembly/access.ts';
-import { createQuorateContext, enterField } from '../../../src/api/graphql/extensions/context.ts';
+import {
+  createQuorateContext,
+  enterField,
+} from '../../../src/api/graphql/extensions/create-context.ts';
 import { createRequestContext } from '../../../src/api/graphql/request-context.ts';
 import { Admission } from '../../../src/security/quotas/admission.ts';
 import { limitStore } from '../../../src/security/quotas/limited-store.ts';

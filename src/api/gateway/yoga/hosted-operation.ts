@@ -2,7 +2,7 @@ import type { DocumentNode } from 'graphql';
 import { badInput } from '../../../base/errors.ts';
 import type { Api, Selection } from '../../graphql/engine.ts';
 import type { ResultStream } from '../../graphql/execution/result-stream.ts';
-import { createQuorateContext } from '../../graphql/extensions/context.ts';
+import { createQuorateContext } from '../../graphql/extensions/create-context.ts';
 import { linkContexts, type HostContext } from '../../graphql/extensions/host-context.ts';
 import {
   createRequestContext,

@@ -2,7 +2,7 @@ import { defaultFieldResolver, type GraphQLFieldResolver, type GraphQLResolveInf
 import type { Field } from '../field-rules.ts';
 import { rootTypeNames } from '../../compiler/built-in-names.ts';
 import type { Resolver } from '../traced-field.ts';
-import { enterField } from './context.ts';
+import { enterField } from './create-context.ts';
 import type { RequestContext } from '../request-context.ts';
 import { toFieldResult, toPlainArguments, type LoadObject } from './custom-values.ts';
 import { hostContextOf } from './host-context.ts';

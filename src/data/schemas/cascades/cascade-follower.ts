@@ -36,16 +36,19 @@ export interface FollowerDeps extends CascadeDeps {
 const maxConcurrentLinks = 8;
 
 /** Creates the follower that turns the change logs into the links' backlogs. Two of them only repeat work. */
-export function createCascadeFollower(deps: FollowerDeps): LogFollower {
+export function createCascadeFollower(deps: FollowerDeps): LogFollower<CascadeTerm> {
   const { coordinator, cluster, sources, records, onWork } = deps;
   const { clock, gatewayId: owner } = coordinator;
   const terms = { clock, owner, leaseMs: followerLeaseMs };
-  return new LogFollower<Term>({
+  return new LogFollower<CascadeTerm>({
     ...{ name: 'cascade follower', coordinator, cluster, sources },
     lease: jobLease('cascade-follower', { ...terms, replicas: () => cluster.members }),
     pollMs: 250,
     quietPollMs: 900,
     canFollow: () => isFenced(cluster, 'modelEvolution'),
+    // An older gateway moves records without consensus, and only its own cascades allow for that.
+    mustYield: async (term) =>
+      term?.hasLinks !== false && hasOlderGateway(coordinator, cluster, 'modelSafeguards'),
     async takeOver() {
       const term = new CascadeTerm(deps, await records.readPositions());
       await term.loadAllLinks();
@@ -66,10 +69,8 @@ class CascadeTerm implements Term {
     this.start = start;
   }
 
-  /** An older gateway moves records without consensus, and only its own cascades allow for that. */
-  async mustYield(): Promise<boolean> {
-    const { coordinator, cluster } = this.#deps;
-    return this.#links.size > 0 && hasOlderGateway(coordinator, cluster, 'modelSafeguards');
+  get hasLinks(): boolean {
+    return this.#links.size > 0;
   }
 
   ranges(): readonly KeyRange[] {

@@ -17,8 +17,6 @@ export interface Term {
   consume(batch: LogBatch): Promise<void>;
   /** Stores the work of all batches so far, and only then the positions. A successor thus misses nothing. */
   save(positions: Positions): Promise<void>;
-  /** Returns true if another gateway should follow instead. */
-  mustYield?(): Promise<boolean>;
   /** Stops all work, and stores nothing. */
   end?(): void;
 }
@@ -41,6 +39,8 @@ export interface FollowerOptions<T extends Term> {
   readonly pollMs: number;
   readonly quietPollMs: number;
   readonly canFollow: () => boolean | Promise<boolean>;
+  /** Returns true if another gateway should follow instead. There is no term before the takeover. */
+  readonly mustYield?: (term: T | undefined) => Promise<boolean>;
   readonly takeOver: () => Promise<T>;
 }
 
@@ -124,12 +124,12 @@ export class LogFollower<T extends Term = Term> {
   }
 
   async #holdLease(): Promise<boolean> {
-    const { coordinator, lease } = this.#options;
+    const { coordinator, lease, mustYield } = this.#options;
     const nowMs = coordinator.clock.monotonicMs();
     if (nowMs >= this.#claimAtMs && !this.#isStopped) {
       this.#claimAtMs = nowMs + renewMs;
       if (!(await lease.tryAcquire())) this.#endTerm();
-      else if (await this.#progress?.term.mustYield?.()) await this.#resign();
+      else if (await mustYield?.(this.#progress?.term)) await this.#resign();
     }
     return lease.isHeld && !this.#isStopped;
   }

@@ -69,9 +69,10 @@ export class TriggerTerm implements Term {
     );
     await term.#reloadAll();
     const { clock, log } = deps.coordinator;
-    term.#loop = repeat({ clock, log, name: 'triggers', everyMs: advanceEveryMs }, () =>
-      Promise.resolve(term.#advance()),
-    );
+    term.#loop = repeat({ clock, log, name: 'triggers', everyMs: advanceEveryMs }, () => {
+      term.#advance();
+      return Promise.resolve();
+    });
     return term;
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { fieldErrors, keyInput } from '../../../../console/src/grid/edit/field-errors.ts';
 import { recordMutation } from '../../../../console/src/grid/edit/record-mutation.ts';
-import { createQuorateContext } from '../../../../src/api/graphql/extensions/context.ts';
+import { createQuorateContext } from '../../../../src/api/graphql/extensions/create-context.ts';
 import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { partitionPrefix } from '../../../../src/data/models/partition.ts';
 import { admin, user, withModels } from '../support.ts';

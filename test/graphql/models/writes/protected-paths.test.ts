@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { createQuorateContext } from '../../../../src/api/graphql/extensions/context.ts';
+import { createQuorateContext } from '../../../../src/api/graphql/extensions/create-context.ts';
 import { createRequestContext } from '../../../../src/api/graphql/request-context.ts';
 import { admin, user, withModels } from '../support.ts';
 

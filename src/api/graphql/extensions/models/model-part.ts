@@ -58,8 +58,9 @@ export function placeholdersFor(document: DocumentNode, builtIn: GraphQLSchema):
     if (isTypeExtensionNode(node) && isBorrowed(nameOf(node))) objects.add(checkExtendsModel(node));
     if ('types' in node) for (const member of node.types ?? []) objects.add(nameOf(member));
     visit(node, {
-      NamedType: (one, _key, _parent, path) =>
-        void (path.includes('interfaces') || named.add(nameOf(one))),
+      NamedType: (one, _key, _parent, path) => {
+        if (!path.includes('interfaces')) named.add(nameOf(one));
+      },
     });
   }
   const texts = [...new Set([...objects, ...named])]

@@ -148,9 +148,7 @@ function readsOf(scope: StoreScope, name: string) {
       });
       const { model, edges, receipt } = result;
       const nodes = edges.map(({ entry }) => toPlainRecord(model, entry, { view, receipt }));
-      const { startCursor = null, endCursor = null, ...more } = pageInfoOf(result);
-      const pageInfo = { ...more, startCursor, endCursor };
-      return { nodes, pageInfo, receipt: view.receiptOf(receipt) };
+      return { nodes, pageInfo: pageInfoOf(result), receipt: view.receiptOf(receipt) };
     },
     async count(options?: unknown) {
       const args = checkOptions({ ...read, where: unchecked }, options ?? {});

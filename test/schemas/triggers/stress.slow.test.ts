@@ -1,0 +1,68 @@
+import { expect, test } from '@jest/globals';
+import { doNothing, hang, many, posts, withTriggers } from './support.ts';
+
+test('a large backlog is stored in pages, which survive a takeover and are then removed', () => {
+  const count = 1_700;
+  const handled = [];
+  return withTriggers({ Post: hang }, async (site) => {
+    const pages = async () => [...(await site.stored().pages.list()).values()];
+    await site.fill({ Post: many('post', count, () => ({})) });
+    await site.settle(20_000);
+    expect(await site.jobs()).toMatchObject([{ backlog: count }]);
+    expect((await pages()).map(({ tasks }) => tasks.length)).toContain(500);
+    site.triggers = { Post: ({ id }) => handled.push(id) };
+    await site.killAll();
+    await site.settle(20_000);
+    expect([handled.length, new Set(handled).size]).toEqual([count, count]);
+    expect([await site.jobs(), await pages()]).toEqual([[], []]);
+  });
+}, 120_000);
+
+test.each(
+  ['@model', '@model(conflicts: LAST_WRITE_WINS)'].flatMap((model) =>
+    [1, 2, 3, 4].map((seed) => [model, seed]),
+  ),
+)(
+  'the last call for each record of %s has its final state despite faults, with seed %i',
+  (model, seed) => {
+    let random;
+    const handled = new Map();
+    const Post = async ({ id, record }, { signal }, site) => {
+      await site.settle(random.next() * 300);
+      if (random.next() < 0.2) throw new Error('not now');
+      if (signal.aborted) return;
+      if (record) handled.set(id, { title: record.title });
+      else handled.delete(id);
+    };
+    return withTriggers(
+      { Post },
+      async (site) => {
+        const { world } = site;
+        random = world.randomFor('test');
+        const below = (count) => Math.floor(random.next() * count);
+        const faults = [
+          () => world.servers[below(3)].crash(),
+          () => world.servers.forEach((server) => server.recover()),
+          () => world.servers.forEach((server) => server.recover()),
+          () => site.trimLogs(),
+          () => site.kill(below(2)),
+        ];
+        world.startFaults();
+        for (let turn = 0; turn < 80; turn += 1) {
+          const key = `post${below(20)}`;
+          const write = below(4) === 0 ? site.delete('Post', key) : site.put(key, `title ${turn}`);
+          await write.catch(doNothing);
+          if (below(4) === 0) await faults[below(faults.length)]();
+          await site.settle(below(500));
+        }
+        world.stopFaults();
+        await site.settle(120_000);
+        // A copy, because the read may repair a record and so cause a call.
+        expect(Object.fromEntries(handled)).toEqual(await site.records('Post'));
+        expect(await site.jobs()).toEqual([]);
+      },
+      { seed, sdl: posts(model) },
+    );
+  },
+  60_000,
+);

@@ -1,0 +1,196 @@
+import { describe, expect, test } from '@jest/globals';
+import { GraphQLError } from 'graphql';
+import { admin } from '../../graphql/models/push/support.ts';
+import { doNothing, hang, many, posts, withTriggers } from './support.ts';
+
+describe.each(['@model', '@model(conflicts: LAST_WRITE_WINS)'])('a record of %s', (model) => {
+  const options = { sdl: posts(model), retireEveryMs: 500 };
+
+  test('reaches the handler once when it is created, updated, deleted and expires', () =>
+    withTriggers(
+      { Post: doNothing },
+      async (site) => {
+        for (const write of [
+          () => site.put('a', 'first'),
+          () => site.at(1).put('Post', 'a', { title: 'second' }),
+          () => site.delete('Post', 'a'),
+          () => site.put('a', 'first'),
+          () => site.put('b', 'brief', { ttlSeconds: 5 }),
+        ]) {
+          await write();
+          await site.settle(1_000);
+        }
+        await site.settle(15_000);
+        expect(site.seen()).toEqual([
+          'a=first',
+          'a=second',
+          'a=null',
+          'a=first',
+          'b=brief',
+          'b=null',
+        ]);
+        expect(new Set(site.calls.map((call) => call.idempotencyKey)).size).toBe(6);
+        expect(await site.jobs()).toEqual([]);
+      },
+      options,
+    ));
+
+  test('has one call at a time, and the next one has the latest state', () => {
+    const slow = Promise.withResolvers();
+    return withTriggers(
+      { Post: () => slow.promise },
+      async (site) => {
+        for (const title of ['first', 'second', 'third']) {
+          await site.put('a', title);
+          await site.settle();
+        }
+        expect(site.seen()).toEqual(['a=first']);
+        slow.resolve();
+        await site.settle();
+        expect(site.seen()).toEqual(['a=first', 'a=third']);
+      },
+      options,
+    );
+  });
+
+  test.each([
+    ['itself', { Post: increment('Post') }],
+    ['another trigger', { Post: increment('Copy'), Copy: increment('Post') }],
+  ])('that keeps changing through %s is stopped until somebody else writes it', (_, triggers) =>
+    withTriggers(
+      triggers,
+      async (site) => {
+        await site.put('a', 'loop');
+        await site.settle(20_000);
+        expect(site.calls).toHaveLength(16);
+        expect(await site.jobs()).toMatchObject([
+          { backlog: 1, obstacle: expect.stringMatching(/16 handlers in a row/) },
+        ]);
+        expect(await site.series()).toContain(
+          'quorate_trigger_calls_total{trigger="Post",outcome="LOOP"} 1',
+        );
+        await site.put('a', 'calm');
+        await site.settle(5_000);
+        expect(site.seen().slice(16)).toEqual(['a=calm']);
+        expect(await site.jobs()).toEqual([]);
+      },
+      options,
+    ),
+  );
+});
+
+function increment(model) {
+  return ({ id, record: { title, count } }, { models }) =>
+    title === 'loop' && models[model].upsert(id, { title, count: count + 1 });
+}
+
+test('many outside writes of a record that its handler also writes are not a loop', () =>
+  withTriggers(
+    {
+      Post: ({ id, record }, { models }) =>
+        record.count === null && models.Post.update(id, { count: 1 }),
+    },
+    async (site) => {
+      for (let turn = 0; turn < 40; turn += 1) {
+        await site.put('a', `title ${turn}`);
+        await site.settle(70);
+      }
+      await site.settle();
+      expect(await site.records('Post')).toEqual({ a: { title: 'title 39', count: 1 } });
+      expect((await site.series()).join()).not.toContain('LOOP');
+    },
+  ));
+
+test('a model without a trigger causes no reads', () =>
+  withTriggers({ Post: doNothing }, async (site) => {
+    await site.fill({ Copy: many('copy', 10, () => ({})), Post: { a: {} } });
+    await site.settle();
+    expect(site.reads).toEqual(['Post']);
+  }));
+
+test('a new trigger applies only to later writes', () =>
+  withTriggers({}, async (site) => {
+    await site.put('old', 'before');
+    await site.settle();
+    await site.deploy({ Post: doNothing });
+    await site.put('new', 'after');
+    await site.settle(10_000);
+    expect(site.seen()).toEqual(['new=after']);
+  }));
+
+describe('a handler that fails', () => {
+  function fail() {
+    throw new Error('the password is hunter2');
+  }
+
+  test.each([
+    ['throws', fail],
+    ['hangs', hang],
+  ])('because it %s holds up no other record, and is retried with the same key', (_, defect) => {
+    let isBroken = true;
+    return withTriggers(
+      { Post: ({ id }) => isBroken && id.startsWith('bad') && defect() },
+      async (site) => {
+        await site.fill({ Post: many('bad', 40, () => ({})) });
+        await site.put('good', 'fine');
+        await site.settle();
+        expect(site.seen()).toContain('good=fine');
+        await site.settle(35_000);
+        expect(await site.jobs()).toMatchObject([{ backlog: 40 }]);
+        isBroken = false;
+        await site.settle(70_000);
+        expect(await site.jobs()).toEqual([]);
+        const calls = site.calls.filter(({ id }) => id === 'bad0');
+        expect(calls.length).toBeGreaterThan(2);
+        expect(calls).toEqual(calls.map((_call, at) => ({ ...calls[0], attempt: at + 1 })));
+      },
+    );
+  });
+
+  test('by a timeout is aborted, and can no longer write', () => {
+    const late = [];
+    const Post = async ({ id }, { attempt, models, signal }, site) => {
+      if (attempt > 1) return;
+      await site.settle(31_000);
+      late.push(signal.aborted, await models.Copy.create({ id }).catch(({ code }) => code));
+    };
+    return withTriggers({ Post }, async (site) => {
+      await site.put('a', 'slow');
+      await site.settle(35_000);
+      expect(late).toEqual([true, 'FORBIDDEN']);
+      expect(await site.keys('Copy')).toEqual([]);
+    });
+  });
+
+  test.each([
+    [new Error('a secret'), 'INTERNAL_SERVER_ERROR', /: The handler threw an error\. [^:]*$/],
+    [new GraphQLError('a secret', { extensions: { code: 'OWN' } }), 'OWN', /: a secret$/],
+  ])('with %p is reported until it succeeds', (error, outcome, forAdmin) => {
+    let isBroken = true;
+    return withTriggers({ Post: () => isBroken && Promise.reject(error) }, async (site) => {
+      // This gateway does not run the handlers.
+      const other = () => site.at(1 - site.calls[0].gateway);
+      const jobsFor = async (role) => {
+        const query = '{ tenant { jobs { kind backlog obstacle } } }';
+        return (await other().run(query, { as: { ...admin, role } })).jobs;
+      };
+      const health = async () => (await other().store.health.status().checkHealth()).advice;
+      await site.put('a', 'first');
+      await site.settle(5_000);
+      const job = (obstacle) => [{ kind: 'TRIGGER', backlog: 1, obstacle }];
+      const detail = 'It fails for 1 record. The last error: Record "a": a secret';
+      expect(await jobsFor('ADMIN')).toEqual(job(expect.stringMatching(forAdmin)));
+      expect(await jobsFor('OPERATOR')).toEqual(job(detail));
+      expect(await health()).toMatchObject([{ text: expect.stringContaining(detail) }]);
+      expect(await site.series()).toEqual([
+        'quorate_trigger_backlog{trigger="Post"} 1',
+        `quorate_trigger_calls_total{trigger="Post",outcome="${outcome}"} ${site.calls.length}`,
+        'quorate_trigger_failing_records{trigger="Post"} 1',
+      ]);
+      isBroken = false;
+      await site.settle(20_000);
+      expect([await jobsFor('ADMIN'), await health()]).toEqual([[], []]);
+      expect((await site.series()).filter((line) => !line.includes('calls'))).toEqual([]);
+    });
+  });
+});
