@@ -25,6 +25,7 @@ beforeAll(async () => {
     signingKeys: ['a signing key for tests, long enough'],
     listen: { port: 0, host: '127.0.0.1' },
     auth: { anonymousTenant: 'demo' },
+    extensions: join(board, 'server.ts'),
   });
   gateways = [await quorate.serve(config), await quorate.serve(config)];
   const push = quorate.run(['push', join(board, 'schema.graphql'), '--url', gateways[0].origin]);
@@ -59,6 +60,11 @@ test('the generated types are up to date', async () => {
   const args = [path('node_modules/.bin/graphql-codegen'), '--check'];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: board, env });
   expect(stdout).toContain('Generate to src/api.generated.ts');
+  const check = quorate.run(['check', join(board, 'schema.graphql'), '--print-types']);
+  expect([await check.ended, check.output()]).toEqual([
+    0,
+    readFileSync(join(board, 'server.generated.ts'), 'utf8'),
+  ]);
 });
 
 describe('the rules', () => {
@@ -75,6 +81,18 @@ describe('the rules', () => {
   const newNote = (more = '') => `createNote(input: { text: "n" ${more} })`;
   const lists = ['boards', 'tasks', 'transfers', 'notes'];
   const allIds = `{ ${lists.map((name) => `${name} { nodes { id _meta { revision } } }`).join(' ')} }`;
+  /** Waits until the trigger has nothing left to write. */
+  const triggered = () =>
+    eventually(async () => {
+      const query =
+        '{ tasks { nodes { boardId numberedOn board { activeAt } _meta { updatedAt } } } }';
+      for (const task of (await as('admin', query)).tasks.nodes) {
+        expect(task.numberedOn).toBe(task.boardId);
+        expect(Date.parse(task.board.activeAt)).toBeGreaterThanOrEqual(
+          Date.parse(task._meta.updatedAt),
+        );
+      }
+    }, waitMs);
 
   // Olga owns "team" and "own". Max is a member of "team". Sam owns only "other". Only an administrator chooses IDs.
   beforeAll(async () => {
@@ -94,6 +112,7 @@ describe('the rules', () => {
       }
     }
     await as('olga', write('updateBoard(id: "team", input: { memberIds: { add: ["max"] } })'));
+    await triggered();
   });
 
   test('show each user only their boards and notes', async () => {
@@ -164,6 +183,11 @@ describe('the rules', () => {
       ['max', 'updateTask(id: "team", input: { assigneeId: "sam" })'],
       ['max', newTask('team', 'sam')],
       ['max', newTransfer('team', 'userId: "olga"')],
+      ['max', newTask('team', 'max', 'number: 7')],
+      ['max', 'updateTask(id: "team", input: { number: 7 })'],
+      ['max', 'updateTask(id: "team", input: { numberedOn: "own" })'],
+      ['olga', `updateBoard(id: "team", input: { activeAt: ${day} })`],
+      ['olga', 'createTaskCounter(input: { id: "new", lastNumber: 7 })'],
       ['olga', 'deleteBoard(id: "team")'],
       ['olga', 'updateBoard(id: "team", input: { memberIds: { remove: ["olga"] } })'],
     ];
@@ -191,6 +215,15 @@ describe('the rules', () => {
     expect(await state()).toEqual(['team', 2]);
     await as('olga', move('own'));
     expect(await state()).toEqual(['own', 4]);
+  });
+
+  test('show the new number of a moved task, and hide which board gave it', async () => {
+    await triggered();
+    const query = '{ moved: task(id: "team") { number numberedOn } task(id: "own") { number } }';
+    expect(await as('olga', query)).toEqual({
+      moved: { number: 2, numberedOn: null },
+      task: { number: 1 },
+    });
   });
 });
 
@@ -295,6 +328,11 @@ describe('the rules', () => {
       await edit(ada, title, { Due: `2020-01-0${index + 1}` });
     }
     await expectColumns([['Design', 'Build', 'Test', 'Hire'], [], []]);
+    for (const page of [ada, ben]) {
+      const numbers = () => region(page, 'To do').locator('.number').allInnerTexts();
+      await until(async () => expect((await numbers()).sort()).toEqual(['#1', '#2', '#3', '#4']));
+      await page.getByText('Last active').waitFor();
+    }
   });
 
   test('lose no edit while a replica is killed and one of them is offline', async () => {

@@ -218,8 +218,9 @@ browserTest('a schema is previewed, pushed, corrected and removed', async () => 
   await click(page, 'Start from an example');
   await click(page, 'Preview changes');
   await see(page, 'Create model Task.');
+  await see(page, `For tenant ${tenant.name} at ${new URL(page.url()).origin}`);
   await page
-    .getByRole('list', { name: 'Writes after the push' })
+    .getByRole('list', { name: 'Writes that change' })
     .getByText('Task', { exact: true })
     .waitFor();
   expect(await tenant.run('{ pushedSchema { version } }')).toBeNull();
