@@ -39,6 +39,27 @@ test.each([
   }),
 );
 
+test('a preview names each change, and has only the levels that change', () =>
+  withGateways(async ({ here }) => {
+    const guarded = (name, when) =>
+      `type ${name} @model @allow(to: [UPDATE], when: "${when}") { id: ID! @generated open: Boolean! }`;
+    const sdlOf = (when) => guarded('Task', when) + guarded('Note', 'true');
+    const preview = async (version, when) => {
+      const { changes, writes } = await previewSchema(sendTo(here), { version, sdl: sdlOf(when) });
+      const levels = writes.writes.map(({ model, operation }) => `${model} ${operation}`);
+      return [changes.map(({ description }) => description), levels];
+    };
+    expect((await preview(0, 'false'))[1]).toEqual(
+      expect.arrayContaining(['Task UPDATE', 'Note UPDATE']),
+    );
+    await here.push(sdlOf('has(auth.sub)'));
+    expect(await preview(1, 'has(auth.email)')).toEqual([
+      ['Change who may UPDATE Task from `has(auth.sub)` to `has(auth.email)`.'],
+      [],
+    ]);
+    expect((await preview(1, 'value.open'))[1]).toEqual(['Task UPDATE']);
+  }));
+
 test('an interrupted push is not reported as a conflict', async () => {
   const error = new RequestError('CONFLICT', 'The push was interrupted.', { outcome: 'UNKNOWN' });
   const send = async (document) => {

@@ -128,7 +128,7 @@ test.each([
   [one('operation: READ, key: k, now: today'), 'cases[0].now: must be a time with an offset'],
   [header, 'cases: is required'],
   [`${header}  []`, 'cases: must have at least 1 item'],
-  [read, 'set exactly one of "config" and "rules"'],
+  [read, 'set exactly one of "schema", "config" and "rules"'],
   [`rules: rules.yaml\n${read}`, 'rules: must map each keyspace to a rules file'],
   [`rules: { app: none.yaml }\n${read}`, 'none.yaml: cannot be read: file not found'],
   [

@@ -56,8 +56,45 @@ test('jobs prints amounts and obstacles, and --wait prints only what changes', a
   reports.push([stuck], [stuck], [job], [job], [stuck], [stuck]);
   const text = /Build index Task\.byA {2}█+░+ 50% {2}12,000 keys\n {2}Stuck: Disk full\.\n$/;
   expect((await run('jobs')).out).toMatch(text);
-  expect(JSON.parse((await run('jobs', '--json')).out)).toEqual({ jobs: [stuck] });
+  expect(JSON.parse((await run('jobs', '--json')).out)).toEqual({
+    jobs: [{ ...stuck, backlog: null }],
+  });
   const { code, out, err } = await run('jobs', '--wait');
   expect([code, out, err.split('\n').length]).toEqual([0, 'No jobs are running.\n', 4]);
   expect(err).toMatch(text);
+});
+
+test('jobs prints the backlog of a trigger', async () => {
+  const description = 'Run the trigger of Task';
+  const job = { id: 'a', kind: 'TRIGGER', keyspaces: ['Task'], description, progress: null };
+  reports.splice(0, Infinity, [{ ...job, backlog: 1_200 }]);
+  expect((await run('jobs')).out).toBe(`${description}  1,200 records waiting\n`);
+});
+
+test('a plan names its tenant and gateway, and shows only the levels that change', async () => {
+  const schema = (when, fields = '') => {
+    const rule = (condition) => `@allow(to: [UPDATE], when: "${condition}")`;
+    const body = '{ id: ID! @generated open: Boolean! ';
+    const text = `type Task @model ${rule(when)} ${body}${fields} } type Note @model ${rule('true')} ${body}}`;
+    return save('s.graphql', text);
+  };
+  await run('push', schema('has(auth.sub)'), '--force');
+  const plan = async (...args) => (await run('push', schema(...args), '--dry-run')).out.split('\n');
+  const title = `Plan for tenant "demo" at ${edge.origin}:`;
+  const end = ['Nothing was changed, because this is a dry run.', ''];
+  expect(await plan('has(auth.sub)', 'mood: String')).toEqual([
+    title,
+    '  - Add field Task.mood as `String`.',
+    ...end,
+  ]);
+  expect(await plan('value.open')).toEqual([
+    title,
+    '  - Change who may UPDATE Task from `has(auth.sub)` to `value.open`.',
+    'Writes that change, alone or in a batch:',
+    '  Task',
+    '    update: needs a majority, because rule 1 reads `open` [1]',
+    '  [1] Make `open` @immutable if it never changes.',
+    ...end,
+  ]);
+  expect((await plan('has(auth.sub)')).join('\n')).toMatch(/^Writes, alone[^]*Note[^]*up to date/);
 });

@@ -52,7 +52,9 @@ test('the first push is refused while an older gateway is connected, and a dry r
   });
   await older.connect();
   try {
-    expect((await push(sdl(), '--dry-run')).out).toMatch(/Plan:[^]*Task[^]*dry run/);
+    expect((await push(sdl(), '--dry-run')).out).toMatch(
+      /^Plan for tenant "demo" at http:[^]*Task[^]*dry run/,
+    );
     await expect(push(sdl())).rejects.toThrow(/Upgrade or stop all older gateways/);
   } finally {
     await older.end();
@@ -62,7 +64,7 @@ test('the first push is refused while an older gateway is connected, and a dry r
 
 test('a push prints its plan, and the other gateway serves the typed API', async () => {
   expect((await push(sdl())).out).toMatch(
-    /Plan:[^]*byTitle[^]*as version 1\.\nWrites, alone or in a batch:\n {2}Task/,
+    /^Plan for [^]*byTitle[^]*as version 1\.\nWrites, alone or in a batch:\n {2}Task/,
   );
   expect((await printed()).out).toBe(sdl());
   const create = 'mutation { createTask(input: { id: "a", title: "x" }) { id } }';
@@ -92,7 +94,10 @@ test('a condition that cannot work is a warning in the plan', async () => {
   const note =
     'type Note @model @allow(to: [READ], when: "value.text < now") { id: ID! text: String }';
   const { code, out } = await push(`${sdl()}${note}\n`, '--dry-run');
-  expect([code, out]).toEqual([0, expect.stringMatching(/:5:44: Warning: [^]*Hint: [^]*Plan:/)]);
+  expect([code, out]).toEqual([
+    0,
+    expect.stringMatching(/:5:44: Warning: [^]*Hint: [^]*Plan for /),
+  ]);
   const { pushSchema } = JSON.parse((await push(`${sdl()}${note}\n`, '--dry-run', '--json')).out);
   expect(pushSchema.warnings).toMatchObject([{ line: 5, column: 44 }]);
 });

@@ -261,7 +261,7 @@ describe('a row with a parent', () => {
 test.each([
   ['Songs', /Did you mean the model "Song"/],
   ['venue', /Did you mean the model "Venue"/],
-  ['other', /keyspace create other/],
+  ['other', /no such model either, only .*Song.*\. To add one, .* run "quorate push"/],
 ])('the unknown name %s gets advice', async (name, advice) => {
   expect((await load(name, 'id\n')).message).toMatch(advice);
 });

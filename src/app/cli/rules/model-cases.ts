@@ -1,9 +1,13 @@
 /** Gives a case of `rules test` the meaning that it has in a model's typed API. */
+import { inputOf } from '../../../api/graphql/extensions/store/plain-inputs.ts';
+import { StoreError } from '../../../base/errors.ts';
+import { stringifyResult } from '../../../base/json/raw.ts';
 import { apiShapeOf, memberName } from '../../../data/models/aliases.ts';
 import { toLabeledShape, withStoredMembers } from '../../../data/models/current-names.ts';
 import { rulesOfField } from '../../../data/models/field-rules.ts';
 import { keyspaceFor } from '../../../data/models/model-keyspace.ts';
 import type { Field, Model } from '../../../data/models/model.ts';
+import { typeNameOf } from '../../../data/models/names.ts';
 import { creationDefault } from '../../../data/models/stored-forms.ts';
 import { findRecordMisfit } from '../../../data/models/validation/check-record.ts';
 import { isMembers, type Members } from '../../../data/models/validation/misfit.ts';
@@ -20,11 +24,23 @@ export function toStoredRecord(model: Model, record: unknown): Members | string 
   if (!isMembers(record)) return 'must be a map of fields';
   const { id: _id, ...members } = record;
   const { queriedDefaults: _queried, ...shape } = model.shape;
-  const renamed = withStoredMembers(toLabeledShape(apiShapeOf(model)), members);
+  const input = coerce(model, members);
+  if (typeof input === 'string') return input;
+  const renamed = withStoredMembers(toLabeledShape(apiShapeOf(model)), input);
   const text = withStoredScalars(shape, JSON.stringify(renamed));
   const fields = shape.fields.map((field) => ({ ...field, isRequired: false }));
   const misfit = findRecordMisfit({ ...shape, fields }, text);
-  return misfit ? `"${misfit.path}" ${String(misfit.problem)}` : (JSON.parse(text) as Members);
+  return misfit ? `"${misfit.path}" ${misfit.problem}` : (JSON.parse(text) as Members);
+}
+
+function coerce(model: Model, members: Members): Members | string {
+  try {
+    const input = inputOf(model, 'create')(members, typeNameOf(model));
+    return JSON.parse(stringifyResult(input)) as Members;
+  } catch (error) {
+    if (error instanceof StoreError) return error.message;
+    throw error;
+  }
 }
 
 /** Returns the record after a write that names the `given` fields. */

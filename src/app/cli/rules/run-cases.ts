@@ -63,13 +63,7 @@ function runCase(testCase: Case, index: number, run: TestRun): CaseResult {
   const message = findMistake(testCase, { rules, ...(model && { model }) }, stored !== undefined);
   if (message !== undefined) throw file.error({ path: ['cases', index], message });
   const requester = { claims: auth ?? {}, nowMs: testCase.now ?? suite.now ?? run.nowMs };
-  const given = model
-    ? toRecord(run, model, testCase.newValue ?? {}, ['cases', index, 'newValue'])
-    : {};
-  const newValue =
-    model && isWrite(operation)
-      ? recordAfter(model, { stored: stored as Members | undefined, given }, requester)
-      : testCase.newValue;
+  const { given, newValue } = writeOfCase(testCase, index, run, { model, stored, requester });
   const access = {
     ...{ ...requester, operation, key, newValue: toInput(newValue) },
     values: [toInput(stored) ?? []].flat(),
@@ -86,6 +80,21 @@ function runCase(testCase: Case, index: number, run: TestRun): CaseResult {
     passed: allowed === (testCase.expect === 'allow'),
     ...{ ...explanation, allowed, denial },
   };
+}
+
+interface Situation {
+  readonly model: Model | undefined;
+  readonly stored: unknown;
+  readonly requester: Pick<Requester, 'claims' | 'nowMs'>;
+}
+
+/** Returns the fields that a write of a model names, and the value that the rules see. */
+function writeOfCase(testCase: Case, index: number, run: TestRun, situation: Situation) {
+  const { model, stored, requester } = situation;
+  if (!model || !isWrite(testCase.operation)) return { given: {}, newValue: testCase.newValue };
+  const given = toRecord(run, model, testCase.newValue ?? {}, ['cases', index, 'newValue']);
+  const records = { stored: stored as Members | undefined, given };
+  return { given, newValue: recordAfter(model, records, requester) };
 }
 
 function isWrite(operation: Case['operation']): boolean {
@@ -176,7 +185,10 @@ function findMistake(testCase: Case, { rules, model }: Subject, exists: boolean)
 /** Rejects fixtures that no rule can see. With a misspelled keyspace, every denial would pass. */
 function checkDataKeyspaces({ file, suite, subjects }: TestRun): void {
   const known = new Set(
-    [...subjects].flatMap(([name, { rules }]) => [name, ...lookupKeyspaces(rules)]),
+    // A rule of a model looks up only models, and may have the former name of one.
+    [...subjects].flatMap(([name, { rules, model }]) =>
+      model ? name : [name, ...lookupKeyspaces(rules)],
+    ),
   );
   const blocks = [
     { path: [], data: suite.data },

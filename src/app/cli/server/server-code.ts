@@ -50,14 +50,18 @@ export class ServerCode {
   /** Calls `restart` after each save that loads, once two reads agree. Resolves when `isStopping` returns true. */
   async watch(restart: () => Promise<void>, isStopping: () => boolean): Promise<void> {
     const { clock, print, printErr } = this.#ctx;
-    for (let seen = this.#loaded; !isStopping(); await clock.sleep(pollMs)) {
+    let seen = this.#loaded;
+    while (!isStopping()) {
+      await clock.sleep(pollMs);
       const texts = new Map([...this.#loaded.keys()].map((path) => [path, readIfPresent(path)]));
       const isDue = isDeepStrictEqual(texts, seen) && !isDeepStrictEqual(texts, this.#loaded);
       seen = texts;
       const previous = this.extensions;
       if (isDue)
-        await this.#load().catch(({ message }: Error) =>
-          printErr(`${message}\nStill running the previous code. Save the file to try again.\n`),
+        await this.#load().catch((error: unknown) =>
+          printErr(
+            `${(error as Error).message}\nStill running the previous code. Save the file to try again.\n`,
+          ),
         );
       if (this.extensions === previous || isStopping()) continue;
       await restart();

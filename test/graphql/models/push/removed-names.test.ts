@@ -39,7 +39,7 @@ test.each([
   ['a relation in between', [a, task('a: Task @belongsTo(field: "b") b: ID'), a], /^Task.a_2 /],
   ['asking for the data', [a, none, asked], /^Task.a .*gets back/],
   ['asking again', [a, none, asked, asked], /^Task.a$/],
-  ['asking in a fresh tenant', [none, asked], /^Task.a Change the fields of Task.$/],
+  ['asking in a fresh tenant', [none, asked], /^Task.a Add field Task.a as `Int`.$/],
   [
     'asking under another name',
     [task('b: Int'), none, task('a: Int @renamed(from: "b")')],
@@ -67,7 +67,11 @@ test.each([
     [boxed('Box', 'a: Int'), boxed('Box'), boxed('Bag', 'a: ID')],
     /would get the values/,
   ],
-  ['an object that becomes JSON', [boxed('Box'), task('box: JSON')], /Change the fields/],
+  [
+    'an object that becomes JSON',
+    [boxed('Box'), task('box: JSON')],
+    /Change field Task.box from `Box` to `JSON`/,
+  ],
   [
     'one that has lost a field',
     [boxed('Box', 'a: Int'), boxed('Box'), task('box: JSON')],

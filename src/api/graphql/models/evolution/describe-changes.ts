@@ -83,40 +83,47 @@ function directive(name: string, args: object = {}): string {
 
 export function describeRuleChanges(before: Model, after: Model): readonly string[] {
   const name = typeNameOf(after);
-  const rulesOf = ({ shape }: Model, field: Field) =>
-    (shape.fieldRules ?? []).filter((rule) => rule.field === memberName(field));
+  const compare = (subject: string, print: (model: Model, operation: Operation) => string) => {
+    const changeOf = (operation: Operation): string | undefined => {
+      const [from, to] = [print(before, operation), print(after, operation)];
+      return from === to ? undefined : `from ${from} to ${to}`;
+    };
+    // Operations with the same change share a line.
+    return [...Map.groupBy(operations, changeOf)].flatMap(([change, covered]) =>
+      change === undefined ? [] : `Change who may ${covered.join(', ')} ${subject} ${change}.`,
+    );
+  };
+  const fields = current(apiShapeOf(after).fields);
+  const names = new Map(fields.map((field) => [memberName(field), field.name]));
+  const conditionsOf = (rules: readonly Rule[], operation: Operation) =>
+    rules
+      .filter(({ allow }) => allow.includes(operation))
+      .map(({ when = 'true' }) => `\`${withCurrentNames(when, names)}\``);
   return [
-    ...compareRules(name, [before.rules, after.rules], 'no user'),
-    ...current(apiShapeOf(after).fields).flatMap((field) =>
-      compareRules(
-        `${name}.${field.name}`,
-        [rulesOf(before, field), rulesOf(after, field)],
-        "whoever the model's rules allow",
-      ),
+    ...compare(name, ({ rules }, operation) => {
+      const conditions = conditionsOf(rules, operation);
+      const note = conditions.includes('`true`') ? ' (everyone, also visitors)' : '';
+      return conditions.join(' or ') + note || 'no user';
+    }),
+    ...fields.flatMap((field) =>
+      compare(`${name}.${field.name}`, ({ shape: { fieldRules = [] } }, operation) => {
+        const rules = fieldRules.filter((rule) => rule.field === memberName(field));
+        return conditionsOf(rules, operation).join(' or ') || "whoever the model's rules allow";
+      }),
     ),
   ];
 }
 
-/** Operations with the same change share a line. `withoutRule` says who may act if no rule covers an operation. */
-function compareRules(
-  subject: string,
-  versions: readonly [before: readonly Rule[], after: readonly Rule[]],
-  withoutRule: string,
-): readonly string[] {
-  const changeOf = (operation: Operation): string | undefined => {
-    const [from, to] = versions.map((rules) => printConditions(rules, operation) ?? withoutRule);
-    return from === to ? undefined : `from ${from} to ${to}`;
-  };
-  return [...Map.groupBy(operations, changeOf)].flatMap(([change, covered]) =>
-    change === undefined ? [] : `Change who may ${covered.join(', ')} ${subject} ${change}.`,
-  );
-}
+/** Matches a string, which must stay as it is, or a reference to the record's ID or to one of its fields. */
+const references = /(["'])(?:\\.|(?!\1).)*\1|(?<![.\w])(?:key\b|(value|newValue)\.(\w+))/g;
 
-function printConditions(rules: readonly Rule[], operation: Operation): string | undefined {
-  const conditions = rules
-    .filter(({ allow }) => allow.includes(operation))
-    .map(({ when = 'true' }) => when.trim().replace(/\s*\n\s*/g, ' '));
-  if (conditions.length === 0) return undefined;
-  const text = conditions.map((one) => `\`${one}\``).join(' or ');
-  return conditions.includes('true') ? `${text} (everyone, also visitors)` : text;
+/** A stored condition has `key` for `id`, and the first name of each field. */
+function withCurrentNames(condition: string, names: ReadonlyMap<string, string>): string {
+  return condition
+    .trim()
+    .replace(/\s*\n\s*/g, ' ')
+    .replace(references, (text, quote?: string, record?: string, member: string = '') => {
+      if (quote) return text;
+      return record ? `${record}.${names.get(member) ?? member}` : 'id';
+    });
 }
