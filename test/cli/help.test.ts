@@ -27,7 +27,7 @@ describe.each(Object.entries(commands))('the help of %s', (name, spec) => {
   test('has examples that parse', () => {
     expect(spec.examples).not.toEqual([]);
     for (const example of spec.examples) {
-      const [, command, ...args] = /quorate[^)|]*/.exec(example)[0].trim().split(' ');
+      const [, command, ...args] = /quorate[^)|>]*/.exec(example)[0].trim().split(' ');
       expect(command).toBe(name);
       const subcommand = spec.subcommands ? leadingArguments(args) : [];
       if (spec.subcommands) checkSubcommand(subcommand, Object.keys(spec.subcommands));

@@ -61,6 +61,7 @@ async function newTenant() {
   const headers = { authorization: `Bearer ${await createKey('ADMIN')}` };
   const runHere = (query, variables = {}) => run(query, { headers, variables });
   return {
+    name,
     run: runHere,
     open: async (path, role = 'ADMIN') => open(path, await createKey(role)),
     create: (input) => runHere(`mutation { createKeyspace(input: { ${input} }) { id } }`),
