@@ -2,6 +2,7 @@ import { assembleSchemas } from '../../src/app/assembly/schemas.ts';
 import { assembleStore } from '../../src/app/assembly/store.ts';
 import { derive } from '../../src/api/graphql/derived/derive.ts';
 import { createEngine } from '../../src/api/graphql/engine.ts';
+import { linkContexts } from '../../src/api/graphql/extensions/host-context.ts';
 import { followParts, planParts } from '../../src/api/graphql/parts/follow.ts';
 import { StoreError } from '../../src/base/errors.ts';
 import { rootSource } from '../../src/base/json/source.ts';
@@ -65,7 +66,7 @@ function addBatchFaults(store) {
 }
 
 /** Runs the real schema and store over in-memory replicas. Only the change feed is faked, as a single log of states. */
-export function createFakeGateway() {
+export function createFakeGateway(serverCode?) {
   const shared = { clock, random: systemRandom, log: silentLog, metrics: createMetrics() };
   const assembled = assembleStore({
     ...shared,
@@ -93,6 +94,7 @@ export function createFakeGateway() {
     introspection: 'everything',
     policy: { trusted: 'off' },
     compiled: false,
+    extensions: serverCode && { ...serverCode, source: 'server.ts' },
   });
   const documents = new Map();
   const log = [];
@@ -113,6 +115,7 @@ export function createFakeGateway() {
       },
       variablesSource: () => rootSource(JSON.stringify(variables)),
     });
+    if (serverCode) linkContexts({}, context);
     if (!documents.has(query))
       documents.set(query, engine.parse(await engine.admit({ query }, context.principal)));
     const document = documents.get(query);

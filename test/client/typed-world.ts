@@ -51,8 +51,8 @@ export const mutations = {
 export const idsOf = (connection) => connection?.nodes.map(({ id }) => id).join('');
 
 /** A world whose users each have the project `p` with the tasks a to f, which are due at 10 to 60. */
-export async function createTypedWorld(users = ['ann'], seed = 1, schema = sdl) {
-  const world = await createWorld([], seed);
+export async function createTypedWorld(users = ['ann'], seed = 1, schema = sdl, serverCode?) {
+  const world = await createWorld([], seed, serverCode);
   for (const user of users) {
     await finish(world.gateway.push(user, schema));
     await world.run(user, mutations.project, { id: 'p' });

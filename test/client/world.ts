@@ -31,7 +31,7 @@ export async function finish<T>(promise: Promise<T>): Promise<T> {
 }
 
 /** A gateway, a network and clients under virtual time, with the users Ann and Bob. Ann is signed in. */
-export async function createWorld(names: readonly string[], seed = 1) {
+export async function createWorld(names: readonly string[], seed = 1, serverCode?) {
   jest.useFakeTimers({
     doNotFake: ['queueMicrotask', 'nextTick', 'setImmediate'],
     now: 1_800_000_000_000,
@@ -40,7 +40,7 @@ export async function createWorld(names: readonly string[], seed = 1) {
   const random = jest
     .spyOn(Math, 'random')
     .mockImplementation(() => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647);
-  const gateway = createFakeGateway();
+  const gateway = createFakeGateway(serverCode);
   const network = createFakeNetwork(gateway);
   const originals = { fetch, WebSocket };
   Object.assign(globalThis, { fetch: network.fetch, WebSocket: network.WebSocket });

@@ -14,13 +14,13 @@ let models;
 
 function post(
   query,
-  { token = undefined, variables = {}, path = '/graphql', accept = '*/*' } = {},
+  { token = undefined, variables = {}, extensions = {}, path = '/graphql', accept = '*/*' } = {},
 ) {
   const authorization = token && { authorization: `Bearer ${token}` };
   return quorate.yoga.fetch(`http://localhost${path}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', accept, ...authorization },
-    body: JSON.stringify({ query, variables }),
+    body: JSON.stringify({ query, variables, extensions }),
   });
 }
 const ask = async (...args) => JSON.parse(await (await post(...args)).text());
@@ -73,6 +73,7 @@ describe.each(['/graphql', '/app/graphql'])('custom fields at %s', (path) => {
     ['eve', `{ forged(id: "a") ${fields} }`, null],
     ['eve', '{ found(id: "a") { __typename } }', null],
     ['eve', '{ requiredIssue(id: "a") { id } }', 'NOT_FOUND'],
+    ['eve', '{ requiredIssue(id: "missing") { id } }', 'NOT_FOUND'],
     ['eve', '{ countIssues(where: { id: { eq: "a" } }) }', 0],
     ['eve', 'mutation { closeIssue(id: "a") { id } }', 'NOT_FOUND'],
     [
@@ -103,6 +104,23 @@ describe.each(['/graphql', '/app/graphql'])('custom fields at %s', (path) => {
     ['operator', `{ anyIssue(id: "a") ${fields} }`, { ...issue, secret: 'hush' }],
   ])('%s: %s', async (user, query, expected) => {
     expect(outcome(await ask(query, { token: tokens[user], path }))).toEqual(expected);
+  });
+
+  test.each([
+    ['ada', { id: 'a', link: '/issues/a', sameOwner: [{ id: 'a' }] }],
+    ['eve', null],
+  ])("the client reads %s's computed fields as a part of a query", async (user, expected) => {
+    const query = `query ($all: Boolean = true) { issues { nodes { ...Row } } }
+      fragment Row on Issue { link: url sameOwner @include(if: $all) { ...Id } } fragment Id on Issue { id }`;
+    const read = [{ kind: 'record', path: ['issues', 'nodes'], id: 'a', computed: true }];
+    const extensions = { quorate: { read, records: true, catalog: {} } };
+    const response = await ask(query, { token: tokens[user], path, extensions });
+    expect(response).toMatchObject({ data: { p0: expected } });
+    expect(response.extensions.quorate.catalog.models[0].computedFields).toContainEqual({
+      name: 'url',
+      isRequired: true,
+      empty: '',
+    });
   });
 
   test('the parent of a field lacks what its caller may not read', async () => {

@@ -286,6 +286,9 @@ export class ModelLink extends ApolloLink {
       const afterwards = (): void => {
         this.#shared.watches.catchUp();
         this.#recovery.check();
+        // The response may not have had the computed fields of every row that is shown.
+        if (this.#current().catalog.models.some((one) => one.computedFields))
+          this.#current().schedule();
       };
       observer.add(() => void setTimeout(afterwards));
       return results.subscribe({

@@ -5,7 +5,7 @@ import { apiOf, type Api } from '../endpoints.ts';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
 import { Engine } from '../sync/engine.ts';
-import { live, livenessOf, type LiveStatus } from '../sync/live-status.ts';
+import { live, livenessOf, statusOf, type LiveStatus } from '../sync/live-status.ts';
 import { applyFirstPage } from '../sync/pages.ts';
 import type { RecordState } from '../sync/record-state.ts';
 import type { Page } from '../sync/list-spec.ts';
@@ -16,6 +16,7 @@ import { CacheWriter } from './cache/cache-writer.ts';
 import type { PolicySource } from './cache/model-policies.ts';
 import { byReliability, type Watches } from './cache/watches.ts';
 import { CatalogSource, noModels } from './catalog-source.ts';
+import { ComputedValues } from './data/computed-values.ts';
 import { PendingEdits } from './data/edits.ts';
 import { ResponseReader, type AcceptOptions, type Response } from './data/response-reader.ts';
 import { Summaries } from './data/summaries.ts';
@@ -52,6 +53,7 @@ export class UserModels implements PolicySource {
   readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
   readonly summaries: Summaries;
+  readonly computed: ComputedValues;
   /** The records that a query shows as null until they are read. */
   readonly provisional = new Set<RecordState<Values>>();
   readonly selections = new WholeRecords(() => this.catalog);
@@ -96,9 +98,10 @@ export class UserModels implements PolicySource {
       onStatus: (status) => this.#report(status),
     });
     this.data = this.#engine.data;
+    this.computed = new ComputedValues(this.data);
     this.demand = new ModelDemand(this);
     this.summaries = new Summaries(this);
-    this.#writer = new CacheWriter(deps.cache, this.data, this.provisional, this.summaries);
+    this.#writer = new CacheWriter(deps.cache, this);
   }
 
   get catalog(): ModelCatalog {
@@ -126,7 +129,7 @@ export class UserModels implements PolicySource {
     options: AcceptOptions,
   ): ReadonlySet<RecordState<Values>> {
     this.source.noteReply(response);
-    const { data, catalog, provisional, summaries } = this;
+    const { data, catalog, provisional, summaries, computed } = this;
     if (!this.isActive) return new Set();
     const reader = new ResponseReader(
       {
@@ -134,6 +137,7 @@ export class UserModels implements PolicySource {
         catalog,
         provisional,
         summaries,
+        computed,
         listOf: (spec) => data.list(spec),
         onPage: (list, page) => this.acceptFirstPage(list, page),
         ...options,
@@ -304,9 +308,10 @@ export class UserModels implements PolicySource {
   }
 
   #report(ofFeeds: LiveStatus): void {
-    const { summaryFields } = this.demand;
-    const ofSummaries = this.summaries.statusOf(summaryFields.keys());
-    const status = ofFeeds.error || ofSummaries.state === 'live' ? ofFeeds : ofSummaries;
+    const { summaryFields, outdated } = this.demand;
+    const error = this.#engine.rereads.errorOf(outdated.keys());
+    const ofReads = error ? statusOf(error, false) : this.summaries.statusOf(summaryFields.keys());
+    const status = ofFeeds.error || ofReads.state === 'live' ? ofFeeds : ofReads;
     if (status === this.#status) return;
     this.#status = status;
     const report = () => livenessOf(this.#deps.client).report(this, this.#status);

@@ -1,5 +1,6 @@
 import {
   getNullableType,
+  isCompositeType,
   isEnumType,
   isInputObjectType,
   isLeafType,
@@ -26,7 +27,7 @@ export const storedValuesExtension = 'quorateStoredValues';
 /** Returns the source object for a value of a composite type, or undefined if the value is that already. */
 export type LoadObject = (
   type: GraphQLNamedType,
-  value: object,
+  value: object | null,
   isRequired: boolean,
 ) => Promise<unknown> | undefined;
 
@@ -77,7 +78,14 @@ export function toFieldResult(
 ): unknown {
   try {
     const value = produce();
-    if (value === null || value === undefined) return value;
+    const type = getNullableType(declared);
+    const loadObject = (object: object | null) =>
+      load?.(type as GraphQLNamedType, object, isNonNullType(declared))?.then(
+        (one) => (one instanceof Error ? toError(one) : one),
+        toError,
+      ) ?? value;
+    if (value === null || value === undefined)
+      return isNonNullType(declared) && isCompositeType(type) ? loadObject(null) : value;
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- Node 22 lacks `Error.isError`
     if (value instanceof Error || isNativeError(value)) return toError(value);
     if (isThenable(value))
@@ -85,12 +93,8 @@ export function toFieldResult(
         (settled) => toFieldResult(declared, () => settled, toError, load),
         toError,
       );
-    const type = getNullableType(declared);
     if (isLeafType(type)) return toLeaf(type, value);
-    if (!isListType(type)) {
-      const loading = load?.(type, Object(value) as object, isNonNullType(declared));
-      return loading?.then((one) => (one instanceof Error ? toError(one) : one), toError) ?? value;
-    }
+    if (!isListType(type)) return loadObject(Object(value) as object);
     if (typeof value !== 'object' || !(Symbol.iterator in value)) return value;
     return Array.from(value as Iterable<unknown>, (item) =>
       toFieldResult(type.ofType, () => item, toError, load),

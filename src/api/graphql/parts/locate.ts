@@ -12,6 +12,7 @@ import {
   type GraphQLObjectType,
   type OperationDefinitionNode,
   type SelectionSetNode,
+  type VariableDefinitionNode,
 } from 'graphql';
 import { badInput } from '../../../base/errors.ts';
 import { stringifyResult } from '../../../base/json/raw.ts';
@@ -35,6 +36,15 @@ export interface Selected {
   readonly args: Values;
   readonly fields: readonly Selected[];
   readonly node: FieldNode;
+  readonly nodes: readonly FieldNode[];
+}
+
+/** What is needed to copy a field of the document into another one. */
+export interface Origin {
+  readonly fragments: ReturnType<typeof fragmentsOf>;
+  readonly definitions: readonly VariableDefinitionNode[];
+  /** The variables before coercion. */
+  readonly raw: Values;
 }
 
 /** Some records of a model. A `@hasMany` and a unique lookup are expressed as index queries. */
@@ -52,6 +62,8 @@ export interface Located extends Target {
   readonly at: number;
   readonly orderBy?: unknown;
   readonly summary?: readonly Selected[];
+  /** The field whose computed fields a record part reads too. */
+  readonly computed?: { readonly field: Selected; readonly origin: Origin };
 }
 
 /** The meaning of a field on a path. */
@@ -64,6 +76,7 @@ interface Site {
 interface Tree {
   readonly fields: readonly Selected[];
   readonly variables: Values;
+  readonly origin: Origin;
 }
 
 const summaryFields = ['totalCount', 'aggregate', 'groups'];
@@ -146,6 +159,7 @@ function treeOf(
           key,
           definition,
           node,
+          nodes: same,
           get fields() {
             return (fields ??= collect(getNamedType(definition.type), inner));
           },
@@ -158,7 +172,7 @@ function treeOf(
   };
   try {
     const fields = collect(assertObjectType(schema.getQueryType()), [operation.selectionSet]);
-    return { fields, variables };
+    return { fields, variables, origin: { fragments: scope.fragments, definitions, raw } };
   } catch (error) {
     return error as Error;
   }
@@ -178,9 +192,9 @@ function locate(part: Part, tree: Tree, models: readonly Model[]): Found | undef
   const { id } = part;
   if ((part.kind === 'record' || site.role === 'hasMany') && !hasValidId(part, tree, models))
     return undefined;
-  return part.kind === 'record'
-    ? { model: site.model, own: { id } }
-    : listOf(site, field, id, tree);
+  if (part.kind !== 'record') return listOf(site, field, id, tree);
+  const computed = part.computed && { computed: { field, origin: tree.origin } };
+  return { model: site.model, own: { id }, ...computed };
 }
 
 /** A root field with a literal ID gives access to that record and its lists alone. */

@@ -16,6 +16,8 @@ const part = z.object({
   path: z.array(z.string()).min(1).max(64),
   /** The ID of the record, or of a nested list's parent. */
   id: z.string().optional(),
+  /** Adds to a record the fields of extensions that the query selects at `path`. */
+  computed: z.boolean().optional(),
   level: z.enum(['LOCAL_QUORUM', 'QUORUM', 'EACH_QUORUM']).optional(),
   page: z
     .object({ first: count, last: count, after: cursor, before: cursor, offset: count })

@@ -4,10 +4,18 @@ import { hasCode } from '../../errors.ts';
 import { shownPage } from '../../sync/pages.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { Changes, SyncData } from '../../sync/sync-data.ts';
+import { computedMember, type ComputedValues } from '../data/computed-values.ts';
 import type { Summaries } from '../data/summaries.ts';
 import { generatedName, modelType, recordKey, type Values } from '../schema/catalog.ts';
 import { isQuery, specOf, type ModelList } from '../schema/list-spec.ts';
 import { stateField } from './model-policies.ts';
+
+interface WriterDeps {
+  readonly data: SyncData<Values>;
+  readonly provisional: ReadonlySet<RecordState<Values>>;
+  readonly summaries: Summaries;
+  readonly computed: ComputedValues;
+}
 
 /** Copies records and lists to Apollo's cache, with their pending edits. Nothing else writes these entries. */
 export class CacheWriter {
@@ -15,18 +23,15 @@ export class CacheWriter {
   readonly #data: SyncData<Values>;
   readonly #provisional: ReadonlySet<RecordState<Values>>;
   readonly #summaries: Summaries;
+  readonly #computed: ComputedValues;
   readonly #documents = new Map<string, DocumentNode>();
 
-  constructor(
-    cache: InMemoryCache,
-    data: SyncData<Values>,
-    provisional: ReadonlySet<RecordState<Values>>,
-    summaries: Summaries,
-  ) {
+  constructor(cache: InMemoryCache, { data, provisional, summaries, computed }: WriterDeps) {
     this.#cache = cache;
     this.#data = data;
     this.#provisional = provisional;
     this.#summaries = summaries;
+    this.#computed = computed;
   }
 
   /** Writes all changes at once, so that a record never appears in two lists or in none while it moves. */
@@ -92,7 +97,9 @@ export class CacheWriter {
   #publishRecord(record: RecordState<Values>): void {
     const key = recordKey(record.collection, record.id);
     const view = this.#data.view(record);
-    if (view) return this.#write(key, { ...view, [stateField]: true });
+    const values = this.#computed.shown(record);
+    const computed = Object.keys(values).length > 0 && { [computedMember]: values };
+    if (view) return this.#write(key, { ...view, ...computed, [stateField]: true });
     this.#evict(key);
     if (view === null || this.#provisional.has(record)) this.#write(key, { [stateField]: false });
   }

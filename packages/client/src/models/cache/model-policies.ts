@@ -1,8 +1,10 @@
 import type { FieldPolicy, InMemoryCache, Reference, TypePolicy } from '@apollo/client';
 import { canonicalStringify } from '@apollo/client/utilities';
-import { noGroupsField, upToOf } from '../data/summary-fields.ts';
+import { computedMember } from '../data/computed-values.ts';
+import { noGroupsField, storeNameOf, upToOf } from '../data/summary-fields.ts';
 import { lacksOperand, unsuppliedIn } from '../documents/selections.ts';
 import {
+  computedFieldOf,
   keyspaceOf,
   generatedName,
   listFieldOf,
@@ -115,7 +117,7 @@ function rootPolicy(current: () => PolicySource | undefined): FieldPolicy {
 }
 
 function recordPolicy(
-  { name, relations }: Model,
+  { name, relations, computedFields = [] }: Model,
   current: () => PolicySource | undefined,
 ): TypePolicy {
   const relationPolicy: FieldPolicy = {
@@ -143,6 +145,16 @@ function recordPolicy(
       });
     },
   };
+  const computedPolicy: FieldPolicy = {
+    read(existing: unknown, { fieldName, readField, args }) {
+      const field = computedFieldOf(current()?.catalog.model(name), fieldName);
+      if (!field || !readField(stateField)) return existing;
+      const values = membersOf(readField(computedMember));
+      const stored = storeNameOf({ name: fieldName, args: args ?? {} });
+      const isDraft = membersOf(readField('_meta'))['revision'] === '';
+      return isDraft ? (field.empty ?? null) : values[stored];
+    },
+  };
   return {
     keyFields({ id }, { selectionSet }) {
       // Only a write has a selection set. `cache.identify` and `useFragment` still find the record.
@@ -150,7 +162,10 @@ function recordPolicy(
       return typeof id === 'string' ? recordKey(name, id) : false;
     },
     merge: false,
-    fields: Object.fromEntries(relations.map((relation) => [relation.name, relationPolicy])),
+    fields: {
+      ...Object.fromEntries(relations.map((relation) => [relation.name, relationPolicy])),
+      ...Object.fromEntries(computedFields.map((field) => [field.name, computedPolicy])),
+    },
   };
 }
 

@@ -2,12 +2,20 @@
  * Keeps null out of required relations in cached results. As on a gateway, a record without its required related record
  * counts as null, but only in a query that selects the relation. A list leaves it out.
  *
+ * A required computed field is null until it is read, which has the same effect.
+ *
  * A list also leaves out a row that selects an unread summary. Outside any list, that is a cache miss.
  */
 import type { Cache, InMemoryCache } from '@apollo/client';
 import { hasSummary, summaryFields } from '../data/summary-fields.ts';
 import { selectedFields, type Selected } from '../documents/selections.ts';
-import { membersOf, modelType, type ModelCatalog, type Values } from '../schema/catalog.ts';
+import {
+  computedFieldOf,
+  membersOf,
+  modelType,
+  type ModelCatalog,
+  type Values,
+} from '../schema/catalog.ts';
 
 export function enforceRequiredRelations(cache: InMemoryCache, current: () => ModelCatalog): void {
   // Apollo compares results by identity, and returns the same object until one changes.
@@ -17,7 +25,9 @@ export function enforceRequiredRelations(cache: InMemoryCache, current: () => Mo
     if (catalog.models.length === 0 || typeof result !== 'object' || result === null) return result;
     if (!results.has(result)) {
       const fields = selectedFields({ query, variables: membersOf(variables) });
-      const hasRequired = catalog.models.some(({ relations }) => relations.some(isRequired));
+      const hasRequired = catalog.models.some(({ relations, computedFields = [] }) =>
+        [...relations, ...computedFields].some(isRequired),
+      );
       const shown =
         hasRequired || hasSummary(fields) ? withoutOrphans(catalog, result, fields) : result;
       results.set(result, shown === unread ? null : shown);
@@ -81,7 +91,7 @@ function membersWithoutOrphans(
     const isNeeded = model
       ? isRequired(model.relations.find((relation) => relation.name === name))
       : name === 'node' && member !== members[key];
-    if (isNeeded && member === null) return null;
+    if (member === null && (isNeeded || computedFieldOf(model, name)?.isRequired)) return null;
     if (isNeeded) member = withoutNulls(member);
     if (member === members[key]) continue;
     if (!model && Array.isArray(member))

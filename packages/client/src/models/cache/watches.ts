@@ -36,6 +36,13 @@ export class Watch {
     return watcher instanceof ObservableQuery ? watcher : undefined;
   }
 
+  /** Whether the query has yet to get its first result from a gateway, or never asks for one. */
+  get awaitsResponse(): boolean {
+    const { query } = this;
+    if (query?.options.fetchPolicy === 'cache-only') return true;
+    return !this.isEstablished && query?.getCurrentResult().loading !== false;
+  }
+
   noteProgress(isComplete: boolean, catalog: ModelCatalog): void {
     this.isEstablished ||= isComplete;
     this.hasLoaded ||= isComplete && this.fields.some(({ name }) => catalog.root('query', name));

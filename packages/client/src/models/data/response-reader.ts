@@ -5,6 +5,7 @@ import { noteDigests } from '../../sync/confirmation.ts';
 import { named, project, valueOf, type Selected } from '../documents/selections.ts';
 import {
   besideRecord,
+  computedFieldOf,
   membersOf,
   type ModelCatalog,
   type Model,
@@ -20,6 +21,7 @@ import {
 import type { Evidence, RecordState } from '../../sync/record-state.ts';
 import type { Page, Row } from '../../sync/list-spec.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
+import type { ComputedValues } from './computed-values.ts';
 import type { Summaries, SummaryRead } from './summaries.ts';
 import { summaryFields } from './summary-fields.ts';
 import { summaryResponseOf } from './summary-response.ts';
@@ -34,6 +36,7 @@ export interface ReaderDeps {
   readonly data: SyncData<Values>;
   readonly catalog: ModelCatalog;
   readonly summaries: Summaries;
+  readonly computed: ComputedValues;
   readonly kind: Evidence['kind'];
   readonly startedAt: number;
   /** The read level of the fields that name none. */
@@ -108,6 +111,9 @@ export class ResponseReader {
   #readGet(model: Model, id: string, node: Node, kind: Evidence['kind']): void {
     if (node.value) return void this.#readRecord(model, node, kind);
     const error = this.#errorAt(node.path);
+    // A computed field that fails says nothing about its record.
+    const failed = node.fields.find(({ key }) => key === error?.path?.[node.path.length]);
+    if (failed && computedFieldOf(model, failed.name)) return;
     if (error ? isDenial(error) : node.value === null)
       this.#remove(model, id, undefined, error ? 'quorum' : kind);
   }
@@ -147,6 +153,8 @@ export class ResponseReader {
     if (!value) return undefined;
     const record = data.record(model.name, value['id'] as string);
     data.accept(record, value, { kind, startedAt });
+    const computed = node.fields.filter(({ name }) => computedFieldOf(model, name));
+    this.#deps.computed.accept(record, { basis: value, startedAt }, computed, node.value);
     this.records.add(record);
     for (const field of node.fields) this.#readRelation(model, value, field, node);
     return value;
@@ -356,10 +364,10 @@ function valuesOf(model: Model, node: Node): Values | undefined {
 
 const ownFieldsCache = new WeakMap<readonly Selected[], Selected[]>();
 
-function ownFields({ relations }: Model, fields: readonly Selected[]): Selected[] {
-  const own =
-    ownFieldsCache.get(fields) ??
-    withoutAliases(fields.filter(({ name }) => !relations.some((other) => other.name === name)));
+function ownFields(model: Model, fields: readonly Selected[]): Selected[] {
+  const isOwn = ({ name }: Selected) =>
+    !model.relations.some((other) => other.name === name) && !computedFieldOf(model, name);
+  const own = ownFieldsCache.get(fields) ?? withoutAliases(fields.filter(isOwn));
   ownFieldsCache.set(fields, own);
   return own;
 }

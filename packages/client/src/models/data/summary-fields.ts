@@ -64,14 +64,19 @@ export function without(values: Values, names: RegExp): Values {
   return Object.fromEntries(Object.entries(values).filter(([name]) => !names.test(name)));
 }
 
+export function storeNameOf({ name, args }: Pick<Selected, 'name' | 'args'>): string {
+  return Object.keys(args).length > 0 ? `${name}(${canonicalStringify(args)})` : name;
+}
+
 /** Replaces a response's aliases with the names under which Apollo's cache looks for the fields. */
-function byStoreName(value: unknown, fields: readonly Selected[]): unknown {
+export function byStoreName(value: unknown, fields: readonly Selected[]): unknown {
   if (fields.length === 0 || typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => byStoreName(item, fields));
   const result: Record<string, unknown> = {};
-  for (const { key, name, args, fields: inner } of fields) {
+  for (const field of fields) {
+    const { key, byType, fields: inner } = field;
     if (!Object.hasOwn(value, key)) continue;
-    const stored = Object.keys(args).length > 0 ? `${name}(${canonicalStringify(args)})` : name;
+    const stored = storeNameOf(byType?.get(membersOf(value)['__typename']) ?? field);
     result[stored] = merge(result[stored], byStoreName(membersOf(value)[key], inner));
   }
   return result;

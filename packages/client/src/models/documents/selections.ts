@@ -31,6 +31,8 @@ export interface Selected {
   /** See `unsuppliedIn`. */
   readonly unsupplied: readonly ArgumentNode[];
   readonly fields: readonly Selected[];
+  /** The field of each type in a fragment. The members of a union may give one key to different fields. */
+  readonly byType?: ReadonlyMap<unknown, Pick<Selected, 'name' | 'args'>>;
 }
 
 /**
@@ -40,17 +42,22 @@ export interface Selected {
 export function selectedFields({ query, variables }: Request): Selected[] {
   const fragments = fragmentsOf(query);
   const collect = (selections: readonly Scoped[]): Selected[] => {
-    const groups = new Map<string, { node: FieldNode; children: Scoped[] }>();
-    const add = ({ node, spreads }: Scoped): void => {
+    const groups = new Map<string, Group>();
+    const add = ({ node, spreads, on }: Scoped): void => {
       if (!isIncluded(node, variables)) return;
-      if (node.kind !== Kind.FIELD) return expand({ node, spreads }, fragments).forEach(add);
+      if (node.kind !== Kind.FIELD) return expand({ node, spreads, on }, fragments).forEach(add);
       const key = (node.alias ?? node.name).value;
       const group = groups.get(key) ?? { node, children: [] };
       groups.set(key, group);
+      if (on !== undefined && (node.alias ?? node.arguments?.[0]))
+        (group.byType ??= new Map()).set(on, {
+          name: node.name.value,
+          args: argumentsOf(node, variables),
+        });
       group.children.push(...scoped(node.selectionSet?.selections, spreads));
     };
     selections.forEach(add);
-    return [...groups].map(([key, { node, children }]) => {
+    return [...groups].map(([key, { node, children, byType }]) => {
       const args = argumentsOf(node, variables);
       const fields = collect(children);
       return {
@@ -60,27 +67,45 @@ export function selectedFields({ query, variables }: Request): Selected[] {
         args,
         fields,
         unsupplied: unsuppliedIn(node, variables),
+        ...(byType && { byType }),
       };
     });
   };
   return collect(scoped(getMainDefinition(query).selectionSet.selections, []));
 }
 
+interface Group {
+  readonly node: FieldNode;
+  readonly children: Scoped[];
+  byType?: Map<unknown, Pick<Selected, 'name' | 'args'>>;
+}
+
 /** A selection with the fragments that enclose it, so that a cycle of fragments ends. */
 interface Scoped {
   readonly node: SelectionNode;
   readonly spreads: readonly string[];
+  /** The type condition of the nearest fragment. */
+  readonly on?: string | undefined;
 }
 
-function scoped(nodes: readonly SelectionNode[] | undefined, spreads: readonly string[]): Scoped[] {
-  return (nodes ?? []).map((node) => ({ node, spreads }));
+function scoped(
+  nodes: readonly SelectionNode[] | undefined,
+  spreads: readonly string[],
+  on?: string,
+): Scoped[] {
+  return (nodes ?? []).map((node) => ({ node, spreads, on }));
 }
 
-function expand({ node, spreads }: Scoped, fragments: Map<string, FragmentDefinitionNode>) {
-  if (node.kind !== Kind.FRAGMENT_SPREAD) return scoped(node.selectionSet?.selections, spreads);
+function expand({ node, spreads, on }: Scoped, fragments: Map<string, FragmentDefinitionNode>) {
+  if (node.kind === Kind.INLINE_FRAGMENT)
+    return scoped(node.selectionSet.selections, spreads, node.typeCondition?.name.value ?? on);
   const name = node.name.value;
-  if (spreads.includes(name)) return [];
-  return scoped(fragments.get(name)?.selectionSet.selections, [...spreads, name]);
+  const fragment = spreads.includes(name) ? undefined : fragments.get(name);
+  return scoped(
+    fragment?.selectionSet.selections,
+    [...spreads, name],
+    fragment?.typeCondition.name.value,
+  );
 }
 
 export function fragmentsOf({ definitions }: DocumentNode): Map<string, FragmentDefinitionNode> {

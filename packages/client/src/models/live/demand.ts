@@ -3,11 +3,12 @@ import type { RecordState } from '../../sync/record-state.ts';
 import type { Demand, Follower } from '../../sync/source.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import { byReliability, type Watch } from '../cache/watches.ts';
+import type { ComputedValues } from '../data/computed-values.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { summaryFields } from '../data/summary-fields.ts';
 import { findRoundedLiteral } from '../documents/rounded-literals.ts';
 import { lacksOperand, named, type Selected } from '../documents/selections.ts';
-import type { ModelCatalog, Model, Values } from '../schema/catalog.ts';
+import { computedFieldOf, type ModelCatalog, type Model, type Values } from '../schema/catalog.ts';
 import {
   relatedListOf,
   rootListOf,
@@ -23,6 +24,7 @@ type WatchedSite = Site & { readonly watch: Watch };
 export interface DemandDeps {
   readonly data: SyncData<Values>;
   readonly edits: PendingEdits;
+  readonly computed: ComputedValues;
   readonly catalog: ModelCatalog;
   /** The records that a query shows as null until they are read. */
   readonly provisional: Set<RecordState<Values>>;
@@ -41,16 +43,20 @@ export class ModelDemand implements Demand<Values> {
   readonly optimisticSummaries = new Set<ModelList>();
   /** The levels at which the watched queries read each list, and each model by name. Undefined is the default. */
   readonly levels = new Map<ModelList | string, Set<unknown>>();
+  /** The fields through which to read each record whose computed fields are outdated. */
+  readonly outdated = new Map<RecordState<Values>, Site[]>();
   readonly #sites = new Map<Follower<Values>, WatchedSite[]>();
   readonly #data: SyncData<Values>;
   readonly #catalog: ModelCatalog;
   readonly #edits: PendingEdits;
+  readonly #computed: ComputedValues;
   readonly #provisional: Set<RecordState<Values>>;
 
-  constructor({ data, catalog, edits, provisional }: DemandDeps) {
+  constructor({ data, catalog, edits, computed, provisional }: DemandDeps) {
     this.#data = data;
     this.#catalog = catalog;
     this.#edits = edits;
+    this.#computed = computed;
     this.#provisional = provisional;
   }
 
@@ -159,6 +165,7 @@ export class ModelDemand implements Demand<Values> {
     this.records.add(record);
     const view = this.#data.view(record);
     if (!view) return;
+    if (model.computedFields) this.#addComputed(walk, model, record, fields);
     const isEdited = walk.isEdited === true || this.#data.hasEdits(record);
     for (const { key, name, args, fields: inner, unsupplied } of fields) {
       const relation = model.relations.find((other) => other.name === name);
@@ -173,6 +180,31 @@ export class ModelDemand implements Demand<Values> {
         if (spec && !lacksOperand(spec, unsupplied)) this.#addConnection(nested, spec, inner);
       }
     }
+  }
+
+  #addComputed(
+    { watch, request, path, progress }: Walk,
+    model: Model,
+    record: RecordState<Values>,
+    fields: readonly Selected[],
+  ): void {
+    const values = this.#computed;
+    const computed = fields.filter(({ name }) => computedFieldOf(model, name));
+    const outdated = computed.filter((field) => !values.isCurrent(record, field));
+    if (outdated.length === 0) return;
+    const missing = outdated.filter((field) => !values.has(record, field));
+    // A query's first result waits for real values, which no gateway has for a draft.
+    if (missing.length > 0 && record.value && watch.awaitsResponse) {
+      progress.isComplete = false;
+      return;
+    }
+    for (const field of missing) {
+      const { empty = null } = computedFieldOf(model, field.name) ?? {};
+      values.standIn(record, field, this.#data.hasEdits(record) ? empty : null);
+    }
+    const sites = this.outdated.get(record) ?? [];
+    this.outdated.set(record, [...sites, { request, path, id: record.id, computed }]);
+    values.reread(record);
   }
 
   #noteSite(follower: Follower<Values>, site: WatchedSite): void {

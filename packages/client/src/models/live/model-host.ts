@@ -2,6 +2,7 @@ import type { RecordState } from '../../sync/record-state.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Transport } from '../../sync/transport.ts';
 import type { CatalogSource } from '../catalog-source.ts';
+import type { ComputedValues } from '../data/computed-values.ts';
 import type { AcceptOptions, Response } from '../data/response-reader.ts';
 import type { Summaries } from '../data/summaries.ts';
 import type { Request } from '../documents/selections.ts';
@@ -18,6 +19,7 @@ export interface ModelHost {
   readonly source: CatalogSource;
   readonly selections: { signatureOf(model: Model): string };
   readonly summaries: Summaries;
+  readonly computed: ComputedValues;
   readonly demand: ModelDemand;
   noteFeedSchema(version: number, digest: string | undefined): void;
   extend(request: Request): Request;

@@ -1,5 +1,6 @@
 import type { Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import type { GraphQLFormattedError } from 'graphql';
 import { isDenied } from '../../access.ts';
 import { asError, hasCode, isUnauthenticated } from '../../errors.ts';
 import { extensionOf } from '../../links/extension.ts';
@@ -13,7 +14,7 @@ import type { FeedEvent, Follower, Source, Target } from '../../sync/source.ts';
 import type { AcceptOptions, Response } from '../data/response-reader.ts';
 import { named } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import type { Values } from '../schema/catalog.ts';
+import { membersOf, type Values } from '../schema/catalog.ts';
 import type { ListSpec as ModelListSpec, ModelList } from '../schema/list-spec.ts';
 import type { ModelHost } from './model-host.ts';
 import { distinctSites, requestFor, rereadLevel, unsupportedError, type Part } from './parts.ts';
@@ -74,7 +75,7 @@ export class ModelSource implements Source<Values> {
   }
 
   async readRecords(name: string, records: readonly RecordState<Values>[]): Promise<void> {
-    const { data, catalog } = this.#models;
+    const { data, catalog, demand, computed } = this.#models;
     const model = catalog.model(name);
     // A push has removed the model.
     if (!model) {
@@ -83,8 +84,8 @@ export class ModelSource implements Source<Values> {
     }
     const quorum = rereadLevel(model, this.#models.levelsOf(name));
     let unread = records.flatMap((record) => {
-      const site = this.#models.siteOf(record);
-      return site ? { ...site, model, record } : [];
+      const sites = demand.outdated.get(record) ?? [this.#models.siteOf(record)];
+      return sites.flatMap((site) => (site ? { ...site, model, record } : []));
     });
     while (unread[0]) {
       const { query } = unread[0].request;
@@ -93,11 +94,15 @@ export class ModelSource implements Source<Values> {
         .slice(0, maxRecordsPerRead);
       unread = unread.filter((part) => !parts.includes(part));
       const startedAt = data.tick();
-      const { errors = [] } = await this.#readAtQuorum(quorum, parts, {});
-      // A record that does not fit its model fails again until it is rewritten, which a feed reports.
-      for (const { path } of errors) {
-        const record = parts[Number(String(path?.[0]).slice(1))]?.record;
-        if (record) data.remove(record, { kind: 'quorum', startedAt });
+      const bases = parts.map(({ record }) => record.value);
+      const response = await this.#readAtQuorum(quorum, parts, {});
+      for (const error of response.errors ?? []) {
+        const at = positionOf(error);
+        const [part, basis] = [parts[at], bases[at]];
+        if (!part || membersOf(response.data)[`p${at}`]) continue;
+        // A record that does not fit its model fails again until it is rewritten, which a feed reports.
+        if (!isOfComputed(parts, error)) data.remove(part.record, { kind: 'quorum', startedAt });
+        else if (basis) computed.accept(part.record, { basis, startedAt }, part.computed ?? [], {});
       }
     }
   }
@@ -231,12 +236,22 @@ export class ModelSource implements Source<Values> {
     if (response.data && !extensionOf(response)) throw unsupportedError();
     await handlers.onResponse?.();
     models.accept(request, response, { kind, startedAt, ...handlers });
-    const errors = (response.errors ?? []).filter(
-      ({ path, extensions }) => !path || !finalCodes.includes(extensions?.['code']),
-    );
+    const errors = (response.errors ?? []).filter((error) => {
+      const { path, extensions = {} } = error;
+      if (isOfComputed(parts, error)) return extensions['retryable'] === true;
+      return !path || !finalCodes.includes(extensions['code']);
+    });
     if (errors.length > 0) throw errorsOf({ errors });
     return response;
   }
+}
+
+function positionOf({ path }: GraphQLFormattedError): number {
+  return Number(String(path?.[0]).slice(1));
+}
+
+function isOfComputed(parts: readonly Part[], error: GraphQLFormattedError): boolean {
+  return parts[positionOf(error)]?.computed?.some(({ key }) => key === error.path?.[1]) ?? false;
 }
 
 /** Returns the first read, with as many others of the same document, model and level as fit in one request. */

@@ -17,6 +17,8 @@ export interface Site {
   readonly id?: string | undefined;
   /** The counts, aggregates and groups that the field selects. */
   readonly summary?: readonly Selected[];
+  /** The computed fields that it selects of a record. */
+  readonly computed?: readonly Selected[];
 }
 
 export interface Part extends Site {
@@ -31,9 +33,10 @@ export interface Part extends Site {
 /** The parts must have the same document. */
 export function requestFor(parts: readonly Part[], extend: (sent: Values[]) => Values): Request {
   const { query, variables } = (parts[0] as Part).request;
-  const sent = parts.map(({ request, path, id, spec, level, window }) => ({
+  const sent = parts.map(({ request, path, id, spec, level, window, computed }) => ({
     kind: spec ? (spec.isSummary ? 'summary' : 'rows') : 'record',
     ...{ path, id, level, window },
+    ...(computed && { computed: true }),
     ...(spec && !spec.isSummary && { page: pageOf(spec) }),
     ...(request.variables !== variables && { variables: withExactStrings(request.variables) }),
   }));
@@ -80,9 +83,12 @@ const rowFields = [
 ];
 
 /** Returns the root field whose result a gateway sends for the part at a position. */
-export function fieldOf({ model, id, spec, summary = [] }: Part, at: number): Selected {
+export function fieldOf(
+  { model, id, spec, summary = [], computed = [] }: Part,
+  at: number,
+): Selected {
   const key = `p${at}`;
-  if (!spec) return { ...field(model.names.one, typeName), key, args: { id } };
+  if (!spec) return { ...field(model.names.one, typeName, ...computed), key, args: { id } };
   const { field: name, filter, index, orderBy } = spec.selection;
   const { offset, ...page } = pageOf(spec);
   const order = {

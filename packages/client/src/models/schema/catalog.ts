@@ -53,6 +53,14 @@ export interface Field {
   readonly setTo?: 'createdBy' | 'createdAt' | 'updatedAt';
 }
 
+/** A field that the gateway's server code adds to a model. */
+export interface ComputedField {
+  readonly name: string;
+  readonly isRequired?: true;
+  /** The empty value of a required field's type, if it has one. */
+  readonly empty?: unknown;
+}
+
 export interface ModelIndex {
   readonly name: string;
   readonly fields: readonly string[];
@@ -94,6 +102,7 @@ export interface Model {
   };
   readonly indexes: readonly ModelIndex[];
   readonly relations: readonly Relation[];
+  readonly computedFields?: readonly ComputedField[];
   /** Older gateways do not have the query API. */
   readonly queryNames?: {
     readonly filter: string;
@@ -185,6 +194,10 @@ function namedByType(models: readonly Model[]): readonly Model[] {
 }
 
 export const keyspaceOf = ({ keyspace, name }: Model): string => keyspace ?? name;
+
+export function computedFieldOf(model: Model | undefined, name: string): ComputedField | undefined {
+  return model?.computedFields?.find((field) => field.name === name);
+}
 
 /** Returns the name of a generated or built-in type, such as `Cursor`. */
 export function generatedName({ names }: Model, preferred: string): string {

@@ -4,6 +4,7 @@ import type { SyncData } from '../../sync/sync-data.ts';
 import type { PendingEdits } from '../data/edits.ts';
 import { selectedFields, type Request } from '../documents/selections.ts';
 import {
+  computedFieldOf,
   membersOf,
   namedTypeOf,
   type ModelCatalog,
@@ -85,7 +86,7 @@ interface Copy {
 function isUnchanged(known: Known, record: Copy, name: string): boolean {
   const { model, id, copy } = record;
   if (name === 'id') return String(copy[name]) === id;
-  if (name === '_meta' || name === '__typename') return true;
+  if (name === '_meta' || name === '__typename' || computedFieldOf(model, name)) return true;
   const relation = model.relations.find((other) => other.name === name);
   if (relation?.kind === 'belongsTo') return showsParents(known, record, relation);
   if (relation) return showsChildren(known, record, relation);

@@ -26,27 +26,33 @@ export function isReturnedRecord(value: unknown): value is ModelRecord {
 export function recordLoader(byType: ReadonlyMap<string, Model>) {
   return (context: RequestContext, info: GraphQLResolveInfo): LoadObject => {
     const calls = new Map<Model, Call>();
-    const load = async (model: Model, value: object, isRequired: boolean) => {
+    const load = async (model: Model, value: object, ifAbsent: () => null) => {
       authorizeKeyspace(context.principal, model.name);
       const call = calls.get(model) ?? callFor(model, context, info);
       calls.set(model, call);
       const record = await readRecord(model, value, { context, call, info });
-      if (!record && isRequired) throw notFoundError(model, info);
-      if (!record || record instanceof Error) return record;
+      if (!record) return ifAbsent();
+      if (record instanceof Error) return record;
       const named = { ...record, __typename: typeNameOf(model) };
       returned.add(named);
       return named;
     };
     return (type, value, isRequired) => {
+      const possible = isAbstractType(type) ? info.schema.getPossibleTypes(type) : [type];
+      if (!possible.some(({ name }) => byType.has(name))) return undefined;
+      // A missing record and a hidden one must look the same.
+      const ifAbsent = () => {
+        if (isRequired) throw notFoundError(type.name, info);
+        return null;
+      };
+      if (value === null) return Promise.resolve().then(ifAbsent);
       const { __typename: given } = value as { readonly __typename?: string };
       // A plain record has the name of its model in the schema file, which `/graphql` may prefix.
       const own = isAbstractType(type)
-        ? info.schema
-            .getPossibleTypes(type)
-            .find(({ name }) => [given, `App${given ?? ''}`].includes(name))
+        ? possible.find(({ name }) => [given, `App${given ?? ''}`].includes(name))
         : type;
       const model = own && byType.get(own.name);
-      return model && load(model, value, isRequired);
+      return model && load(model, value, ifAbsent);
     };
   };
 }
@@ -89,10 +95,9 @@ function callFor({ settings }: Model, context: RequestContext, info: GraphQLReso
   );
 }
 
-function notFoundError(model: Model, { parentType, fieldName }: GraphQLResolveInfo): StoreError {
+function notFoundError(type: string, { parentType, fieldName }: GraphQLResolveInfo): StoreError {
   return new StoreError(
     'NOT_FOUND',
-    `The ${typeNameOf(model)} that field "${parentType.name}.${fieldName}" returns does not exist or is hidden.`,
-    { keyspace: model.name },
+    `The ${type} that field "${parentType.name}.${fieldName}" returns does not exist or is hidden.`,
   );
 }

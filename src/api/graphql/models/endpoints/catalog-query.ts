@@ -6,6 +6,7 @@ import type { CompiledSchema, Model } from '../../../../data/models/model.ts';
 import { withTimeout } from '../../../../base/runtime/deadline.ts';
 import { finishInSlices } from '../../../../base/runtime/time-slices.ts';
 import { canAccessKeyspace } from '../../../../security/tenancy/keyspace-patterns.ts';
+import { computedFieldsOf } from '../../extensions/models/computed-fields.ts';
 import { canSelect, ruleOfField } from '../../field-rules.ts';
 import type { RequestContext } from '../../request-context.ts';
 import type { TenantSchema } from '../../tenant-schemas/tenant-schema.ts';
@@ -78,6 +79,7 @@ function describe(
     rules: undefined,
     apiShape: undefined,
     queryNames: names.get(typeNameOf(model)),
+    computedFields: computedFieldsOf(base)(compiled).get(typeNameOf(model)),
   }));
   return { models, text: JSON.stringify(described) };
 }

@@ -1,0 +1,122 @@
+/** Keeps the values of computed fields, which no event carries, and notices when they must be read again. */
+import { sameJson } from '../../sync/json.ts';
+import type { RecordState } from '../../sync/record-state.ts';
+import type { SyncData } from '../../sync/sync-data.ts';
+import type { Selected } from '../documents/selections.ts';
+import { membersOf, type Values } from '../schema/catalog.ts';
+import { byStoreName, leavesOf, merge, storeNameOf } from './summary-fields.ts';
+
+/** The member of a record's value that holds its computed fields, by `storeNameOf`. */
+export const computedMember = 'quorateComputed';
+
+type State = RecordState<Values>;
+
+/** The last read of one field of a record. */
+interface Read {
+  /** The record that the field was computed from. */
+  basis: Values;
+  readonly startedAt: number;
+  /** See `leavesOf`. Queries can select different parts of an object. */
+  readonly leaves: readonly string[];
+}
+
+/** The shortest time between two reads for one record. */
+const roundMs = 1_000;
+
+export class ComputedValues {
+  readonly #data: SyncData<Values>;
+  readonly #reads = new WeakMap<State, Map<string, Read>>();
+  readonly #placeholders = new WeakMap<State, Map<string, unknown>>();
+  readonly #dueAtMs = new WeakMap<State, number>();
+
+  constructor(data: SyncData<Values>) {
+    this.#data = data;
+  }
+
+  /**
+   * Takes in the fields of a record in a response, after the record itself, which was `basis` there. A field that
+   * `response` lacks has failed, so the cache loses it, and Apollo fetches the query and shows the error.
+   */
+  accept(
+    record: State,
+    { basis, startedAt }: Omit<Read, 'leaves'>,
+    fields: readonly Selected[],
+    response: unknown,
+  ): void {
+    if (!record.value || fields.length === 0) return;
+    const values = new Map(Object.entries(membersOf(record.value[computedMember])));
+    const reads = this.#reads.get(record) ?? new Map<string, Read>();
+    const isLatest = revisionOf(basis) === revisionOf(record.value);
+    const computed = membersOf(byStoreName(response, fields));
+    for (const field of fields) {
+      const name = storeNameOf(field);
+      const last = reads.get(name);
+      const isRepeated = last !== undefined && this.#isOfRecord(last, record);
+      const isOvertaken = isRepeated && startedAt < last.startedAt && covers(last, field);
+      if (values.has(name) && (!isLatest || isOvertaken)) continue;
+      const addsTo = isRepeated && field.fields.length > 0;
+      const leaves = new Set([...(addsTo ? last.leaves : []), ...leavesOf([field])]);
+      reads.set(name, { basis: isLatest ? record.value : basis, startedAt, leaves: [...leaves] });
+      this.#placeholders.get(record)?.delete(name);
+      if (!(name in computed)) values.delete(name);
+      else values.set(name, addsTo ? merge(values.get(name), computed[name]) : computed[name]);
+    }
+    this.#reads.set(record, reads);
+    record.value = { ...record.value, [computedMember]: Object.fromEntries(values) };
+    this.#data.recordChanged(record);
+  }
+
+  /** Returns whether a field has been read since the record last changed. */
+  isCurrent(record: State, field: Selected): boolean {
+    const read = this.#reads.get(record)?.get(storeNameOf(field));
+    // A record that was hidden and has returned is the same, but has lost its values.
+    const isKept = record.value?.[computedMember] !== undefined;
+    return isKept && read !== undefined && this.#isOfRecord(read, record) && covers(read, field);
+  }
+
+  has(record: State, field: Selected): boolean {
+    return storeNameOf(field) in this.shown(record);
+  }
+
+  /** Shows `value` until the field has been read. */
+  standIn(record: State, field: Selected, value: unknown): void {
+    const own = this.#placeholders.get(record) ?? new Map<string, unknown>();
+    this.#placeholders.set(record, own.set(storeNameOf(field), value));
+    this.#data.recordChanged(record);
+  }
+
+  shown(record: State): Values {
+    const values = membersOf(record.value?.[computedMember]);
+    const placeholders = this.#placeholders.get(record);
+    return placeholders?.size ? { ...Object.fromEntries(placeholders), ...values } : values;
+  }
+
+  /** Has the engine read the record, together with the fields that `ModelDemand` finds outdated. */
+  reread(record: State): void {
+    if (!record.value || record.isInDoubt) return;
+    const nowMs = Date.now();
+    const atMs = Math.min(Math.max(this.#dueAtMs.get(record) ?? 0, nowMs), nowMs + roundMs);
+    this.#dueAtMs.set(record, atMs + roundMs);
+    this.#data.doubt(record, this.#data.tick(), atMs);
+  }
+
+  /** A rule can hide a field without a new revision, so this compares the whole record. */
+  #isOfRecord(read: Read, { value }: State): boolean {
+    if (read.basis === value) return true;
+    if (!value || !sameJson(withoutComputed(read.basis), withoutComputed(value))) return false;
+    read.basis = value;
+    return true;
+  }
+}
+
+export function withoutComputed({ [computedMember]: _computed, ...stored }: Values): Values {
+  return stored;
+}
+
+function covers({ leaves }: Read, field: Selected): boolean {
+  return field.fields.length === 0 || leavesOf([field]).every((leaf) => leaves.includes(leaf));
+}
+
+function revisionOf(record: Values): unknown {
+  return membersOf(record['_meta'])['revision'];
+}
