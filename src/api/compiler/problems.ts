@@ -72,7 +72,7 @@ export function suggest(name: string, candidates: Iterable<string>, fallback?: s
 /** A comparison takes time proportional to the square of the name's length. */
 const maxSteps = 40_000;
 
-function closest(name: string, candidates: readonly string[]): string | undefined {
+export function closest(name: string, candidates: readonly string[]): string | undefined {
   if (name.length > schemaLimits.nameLength) return undefined;
   const maxEdits = name.length < 4 ? 1 : 2;
   const [best] = candidates

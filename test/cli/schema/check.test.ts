@@ -111,7 +111,11 @@ test.each([
 
 test.each([
   ['field', fieldOf, /^server.ts: The server's field Isue.url .*Isue/],
-  ['trigger', triggerOf, /^server.ts: The server's trigger Isue needs the model Isue/],
+  [
+    'trigger',
+    triggerOf,
+    /^server.ts: The server's trigger Isue needs the model Isue.*It has Issue\./,
+  ],
 ])('a %s of server.ts must name a model', async (_kind, serverFor, message) => {
   expect((await check({ server: serverFor('Issue') })).out).toContain(
     'schema.graphql and server.ts are valid',

@@ -20,6 +20,8 @@ interface Read {
   readonly leaves: readonly string[];
 }
 
+type Origin = Omit<Read, 'leaves'>;
+
 /** The shortest time between two reads for one record. */
 const roundMs = 1_000;
 
@@ -37,41 +39,32 @@ export class ComputedValues {
    * Takes in the fields of a record in a response, after the record itself, which was `basis` there. A field that
    * `response` lacks has failed, so the cache loses it, and Apollo fetches the query and shows the error.
    */
-  accept(
-    record: State,
-    { basis, startedAt }: Omit<Read, 'leaves'>,
-    fields: readonly Selected[],
-    response: unknown,
-  ): void {
+  accept(record: State, origin: Origin, fields: readonly Selected[], response: unknown): void {
     if (!record.value || fields.length === 0) return;
+    // A record that was hidden and has returned is the same, but has lost its values.
+    if (!record.value[computedMember]) this.#reads.delete(record);
     const values = new Map(Object.entries(membersOf(record.value[computedMember])));
-    const reads = this.#reads.get(record) ?? new Map<string, Read>();
-    const isLatest = revisionOf(basis) === revisionOf(record.value);
     const computed = membersOf(byStoreName(response, fields));
+    const isLatest = revisionOf(origin.basis) === revisionOf(record.value);
+    const basis = isLatest ? record.value : origin.basis;
     for (const field of fields) {
       const name = storeNameOf(field);
-      const last = reads.get(name);
-      const isRepeated = last !== undefined && this.#isOfRecord(last, record);
-      const isOvertaken = isRepeated && startedAt < last.startedAt && covers(last, field);
+      const last = this.#currentRead(record, field);
+      const isOvertaken = last && origin.startedAt < last.startedAt && covers(last, field);
       if (values.has(name) && (!isLatest || isOvertaken)) continue;
-      const addsTo = isRepeated && field.fields.length > 0;
-      const leaves = new Set([...(addsTo ? last.leaves : []), ...leavesOf([field])]);
-      reads.set(name, { basis: isLatest ? record.value : basis, startedAt, leaves: [...leaves] });
-      this.#placeholders.get(record)?.delete(name);
-      if (!(name in computed)) values.delete(name);
-      else values.set(name, addsTo ? merge(values.get(name), computed[name]) : computed[name]);
+      this.#noteRead(record, field, { ...origin, basis }, last);
+      const earlier = last && field.fields.length > 0 ? values.get(name) : undefined;
+      if (name in computed) values.set(name, merge(earlier, computed[name]));
+      else values.delete(name);
     }
-    this.#reads.set(record, reads);
     record.value = { ...record.value, [computedMember]: Object.fromEntries(values) };
     this.#data.recordChanged(record);
   }
 
   /** Returns whether a field has been read since the record last changed. */
   isCurrent(record: State, field: Selected): boolean {
-    const read = this.#reads.get(record)?.get(storeNameOf(field));
-    // A record that was hidden and has returned is the same, but has lost its values.
-    const isKept = record.value?.[computedMember] !== undefined;
-    return isKept && read !== undefined && this.#isOfRecord(read, record) && covers(read, field);
+    const read = this.#currentRead(record, field);
+    return read !== undefined && covers(read, field);
   }
 
   has(record: State, field: Selected): boolean {
@@ -100,12 +93,24 @@ export class ComputedValues {
     this.#data.doubt(record, this.#data.tick(), atMs);
   }
 
+  #noteRead(record: State, field: Selected, origin: Origin, last: Read | undefined): void {
+    const name = storeNameOf(field);
+    const leaves = [...new Set([...(last?.leaves ?? []), ...leavesOf([field])])];
+    const reads = this.#reads.get(record) ?? new Map<string, Read>();
+    this.#reads.set(record, reads.set(name, { ...origin, leaves }));
+    this.#placeholders.get(record)?.delete(name);
+  }
+
   /** A rule can hide a field without a new revision, so this compares the whole record. */
-  #isOfRecord(read: Read, { value }: State): boolean {
-    if (read.basis === value) return true;
-    if (!value || !sameJson(withoutComputed(read.basis), withoutComputed(value))) return false;
+  #currentRead(record: State, field: Selected): Read | undefined {
+    const { value } = record;
+    const read = this.#reads.get(record)?.get(storeNameOf(field));
+    if (!read || !value?.[computedMember]) return undefined;
+    if (read.basis === value) return read;
+    const isSame = sameJson(withoutComputed(read.basis), withoutComputed(value));
+    if (!isSame) return undefined;
     read.basis = value;
-    return true;
+    return read;
   }
 }
 

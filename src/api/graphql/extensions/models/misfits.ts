@@ -1,7 +1,9 @@
 /** Compares the extensions with a schema file, for `quorate check`, a push and a gateway's start. */
 import { Kind, type DocumentNode, type GraphQLSchema } from 'graphql';
 import type { CompiledSchema } from '../../../../data/models/model.ts';
+import { typeNameOf } from '../../../../data/models/names.ts';
 import { targetsOf } from '../../../../data/schemas/triggers/targets.ts';
+import { closest } from '../../../compiler/problems.ts';
 import { servedApi } from '../../models/endpoints/served-api.ts';
 import { typedApi } from '../../models/typed-api.ts';
 import { fitModelPart } from './fit.ts';
@@ -24,7 +26,9 @@ export function findUnfit(base: GraphQLSchema, stored: CompiledSchema): readonly
   const part = modelPartOf(base);
   if (!part) return [];
   const triggers = part.triggers.flatMap((name) => {
-    const reason = `needs the model ${name}, which the schema lacks`;
+    const similar = closest(name, stored.models.map(typeNameOf));
+    const hint = similar === undefined ? '' : `. It has ${similar}`;
+    const reason = `needs the model ${name}, which the schema lacks${hint}`;
     const isServed = targetsOf(stored, [name]).size > 0;
     return isServed ? [] : { name: `trigger ${name}`, reason, isMissing: true };
   });
