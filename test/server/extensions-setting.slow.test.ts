@@ -71,6 +71,17 @@ describe('a valid module', () => {
     },
     180_000,
   );
+
+  test('is served with a warning if no tenant has the model of a trigger', async () => {
+    const program = quorate.run(createProject('export const triggers = { Isue() {} };').serve);
+    try {
+      await program.waitForOutput(/ready at/);
+      await program.waitForOutput(/trigger Isue needs the model Isue.* No tenant gets it/);
+    } finally {
+      program.child.kill('SIGTERM');
+    }
+    expect(await program.ended).toBe(0);
+  }, 180_000);
 });
 
 describe('an invalid module', () => {

@@ -113,7 +113,7 @@ describe.each(['/graphql', '/app/graphql'])('custom fields at %s', (path) => {
     const query = `query ($all: Boolean = true) { issues { nodes { ...Row } } }
       fragment Row on Issue { link: url sameOwner @include(if: $all) { ...Id } } fragment Id on Issue { id }`;
     const read = [{ kind: 'record', path: ['issues', 'nodes'], id: 'a', computed: true }];
-    const extensions = { quorate: { read, records: true, catalog: {} } };
+    const extensions = { quorate: { read, records: true, catalog: { version: 0 } } };
     const response = await ask(query, { token: tokens[user], path, extensions });
     expect(response).toMatchObject({ data: { p0: expected } });
     expect(response.extensions.quorate.catalog.models[0].computedFields).toContainEqual({
