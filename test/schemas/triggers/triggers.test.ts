@@ -111,11 +111,21 @@ test('a model without a trigger causes no reads', () =>
 test('a new trigger applies only to later writes', () =>
   withTriggers({}, async (site) => {
     await site.put('old', 'before');
-    await site.settle();
+    await site.settle(6_000);
     await site.deploy({ Post: doNothing });
     await site.put('new', 'after');
     await site.settle(10_000);
     expect(site.seen()).toEqual(['new=after']);
+  }));
+
+test('a new trigger gets the first write of a gateway whose clock is behind', () =>
+  withTriggers({}, async (site) => {
+    await site.deploy({ Post: doNothing });
+    await site.settle(300);
+    site.world.gateways[0].process.skewMs = -450;
+    await site.put('a', 'early');
+    await site.settle(10_000);
+    expect(site.seen()).toEqual(['a=early']);
   }));
 
 describe('a handler that fails', () => {

@@ -19,6 +19,8 @@ export interface RunningTriggers {
 
 const retryMs = 1_000;
 const drainMs = 2_000;
+/** A write just after the start may be dated by another gateway, whose clock is behind. */
+const maxSkewMs = 5_000;
 
 /** Runs the handlers whenever this gateway holds the lease. A trigger that is new applies to the writes from now on. */
 export function followTriggers(deps: TriggerDeps): RunningTriggers {
@@ -31,7 +33,8 @@ export function followTriggers(deps: TriggerDeps): RunningTriggers {
     try {
       // A replica call corrects the gateway's clock, so the start is dated after one.
       await records.readState();
-      await records.register(handlers.names, clock.nowMs() - (clock.monotonicMs() - startedMs));
+      const sinceMs = clock.nowMs() - (clock.monotonicMs() - startedMs) - maxSkewMs;
+      await records.register(handlers.names, sinceMs);
       await fenceOlderGateways(coordinator, cluster, 'run triggers', 'triggers');
       failures.recovered('the triggers have started');
       return true;
