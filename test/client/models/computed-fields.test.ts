@@ -190,6 +190,36 @@ test('a field that fails affects only the queries that need it, until its record
   expect([notes.at(-1), labels.at(-1)]).toEqual(['a:good b:', 'a:good b:']);
 });
 
+test('a query recovers when the record whose field fails is deleted', async () => {
+  const seen = await watch(listOf('label'));
+  await world.run('ann', mutations.create, { input: { ...create.input, title: 'bad' } });
+  await pass(3_000);
+  await world.run('ann', mutations.remove, { id: 'aa' });
+  await pass(3_000);
+  expect(seen).toEqual(['a: b:', 'No label.', 'a: b:']);
+});
+
+test('a refetch reaches the fields of later pages', async () => {
+  const query = gql(`query ($after: Cursor) {
+    tasks(first: 2, after: $after) { nodes { owner { name } } pageInfo { endCursor } } }`);
+  const watched = client.watchQuery({ query });
+  watched.subscribe(() => undefined);
+  const tasks = () => watched.getCurrentResult().data.tasks;
+  await pass(1_000);
+  await finish(watched.fetchMore({ variables: { after: tasks().pageInfo.endCursor } }));
+  await world.run('ann', mutations.rename, { id: 'p', name: 'new' });
+  await finish(watched.refetch());
+  await pass(1_000);
+  expect(tasks().nodes.map(({ owner }) => owner.name)).toEqual(['new', 'new', 'new', 'new']);
+  expect(
+    world
+      .requestsNamed('reread')
+      .flatMap(({ extensions }) =>
+        extensions.quorate.read.flatMap(({ computed, id }) => (computed ? id : [])),
+      ),
+  ).toEqual(['c', 'd']);
+});
+
 test('the status is interrupted while a field cannot be read', async () => {
   const seen = await watch(listOf('label'));
   const states = [];

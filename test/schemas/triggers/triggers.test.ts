@@ -120,9 +120,10 @@ test('a new trigger applies only to later writes', () =>
 
 test('a new trigger gets the first write of a gateway whose clock is behind', () =>
   withTriggers({}, async (site) => {
-    await site.deploy({ Post: doNothing });
-    await site.settle(300);
-    site.world.gateways[0].process.skewMs = -450;
+    site.world.gateways[1].process.skewMs = 450;
+    site.triggers = { Post: doNothing };
+    site.start(1);
+    await site.settle(100);
     await site.put('a', 'early');
     await site.settle(10_000);
     expect(site.seen()).toEqual(['a=early']);

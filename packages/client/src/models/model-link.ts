@@ -124,6 +124,7 @@ export class ModelLink extends ApolloLink {
     client.watchQuery = (watchOptions) => {
       const query = watchQuery(watchOptions);
       this.#markFetchMore(query as ObservableQuery);
+      this.#followRefetch(query as ObservableQuery);
       return query;
     };
     client.stop = () => {
@@ -300,6 +301,20 @@ export class ModelLink extends ApolloLink {
         complete: () => observer.complete(),
       });
     });
+  }
+
+  #followRefetch(query: ObservableQuery): void {
+    const refetch = query.refetch.bind(query);
+    query.refetch = (variables) => {
+      const models = this.#current();
+      const startedAt = models.data.tick();
+      const result = refetch(variables);
+      result.then(
+        () => models.finishRefetch(query, startedAt),
+        () => undefined,
+      );
+      return result;
+    };
   }
 
   /** A link cannot otherwise distinguish `fetchMore` from a query that shows only a later page. */

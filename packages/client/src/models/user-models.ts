@@ -1,4 +1,4 @@
-import type { ApolloClient, InMemoryCache } from '@apollo/client';
+import type { ApolloClient, InMemoryCache, ObservableQuery } from '@apollo/client';
 import { getMainDefinition } from '@apollo/client/utilities';
 import type { OperationDefinitionNode } from 'graphql';
 import { apiOf, type Api } from '../endpoints.ts';
@@ -169,6 +169,14 @@ export class UserModels implements PolicySource {
     return (
       (last && siteIn(last, selectedFields(last))) ?? (watch && siteIn(watch.request, watch.fields))
     );
+  }
+
+  /** Reads again the computed fields that a refetch has not reached, such as those of later pages. */
+  finishRefetch(query: ObservableQuery, startedAt: number): void {
+    for (const [watch, records] of this.demand.computedOf)
+      if (watch.query === query)
+        for (const record of records) this.computed.expire(record, startedAt);
+    if (this.demand.computedOf.size > 0) this.schedule();
   }
 
   /** Lets other queries serve the lists and records that they share with an invalid or untrusted one. */

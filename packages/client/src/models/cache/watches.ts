@@ -13,6 +13,7 @@ export class Watch {
   /** When a gateway last refused to read or follow through its document, in the engine's logical time. */
   refusedAt = 0;
   #fields: readonly Selected[] | undefined;
+  #hadFailedField = false;
 
   constructor(options: Cache.WatchOptions) {
     this.options = options;
@@ -46,6 +47,17 @@ export class Watch {
   noteProgress(isComplete: boolean, catalog: ModelCatalog): void {
     this.isEstablished ||= isComplete;
     this.hasLoaded ||= isComplete && this.fields.some(({ name }) => catalog.root('query', name));
+  }
+
+  /** Once no computed field of its records fails, Apollo would keep the error if the data is the same as before it. */
+  noteFailedField(hasOne: boolean): void {
+    if (hasOne || !this.#hadFailedField) {
+      this.#hadFailedField = hasOne;
+      return;
+    }
+    const { loading, error } = this.query?.getCurrentResult() ?? {};
+    this.#hadFailedField = loading === true;
+    if (error && !loading) this.query?.refetch().catch(() => undefined);
   }
 
   isLive(byDefault: boolean): boolean {

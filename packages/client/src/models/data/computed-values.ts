@@ -67,6 +67,12 @@ export class ComputedValues {
     return read !== undefined && covers(read, field);
   }
 
+  /** Makes the values outdated whose read started before a logical time. */
+  expire(record: State, before: number): void {
+    const reads = this.#reads.get(record);
+    for (const [name, { startedAt }] of reads ?? []) if (startedAt < before) reads?.delete(name);
+  }
+
   has(record: State, field: Selected): boolean {
     return storeNameOf(field) in this.shown(record);
   }

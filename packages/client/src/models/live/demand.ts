@@ -45,6 +45,8 @@ export class ModelDemand implements Demand<Values> {
   readonly levels = new Map<ModelList | string, Set<unknown>>();
   /** The fields through which to read each record whose computed fields are outdated. */
   readonly outdated = new Map<RecordState<Values>, Site[]>();
+  /** The records of which each query selects a computed field. */
+  readonly computedOf = new Map<Watch, Set<RecordState<Values>>>();
   readonly #sites = new Map<Follower<Values>, WatchedSite[]>();
   readonly #data: SyncData<Values>;
   readonly #catalog: ModelCatalog;
@@ -66,7 +68,8 @@ export class ModelDemand implements Demand<Values> {
   }
 
   add(watch: Watch, isLive: boolean): void {
-    const shared = { watch, request: watch.request, isLive, progress: { isComplete: true } };
+    const progress = { isComplete: true, hasFailedField: false };
+    const shared = { watch, request: watch.request, isLive, progress };
     const { id } = watch.options;
     if (id !== undefined && id !== 'ROOT_QUERY') return this.#addFragment(id);
     if (findRoundedLiteral(this.#catalog, watch.options.query)) return;
@@ -80,7 +83,8 @@ export class ModelDemand implements Demand<Values> {
       else if (spec) this.#addConnection(walk, spec, fields);
       else if (root.kind === 'get') this.#addGet(walk, root.model, args['id'], fields);
     }
-    watch.noteProgress(shared.progress.isComplete, this.#catalog);
+    watch.noteProgress(progress.isComplete, this.#catalog);
+    watch.noteFailedField(progress.hasFailedField);
   }
 
   #addFragment(key: string): void {
@@ -190,7 +194,12 @@ export class ModelDemand implements Demand<Values> {
   ): void {
     const values = this.#computed;
     const computed = fields.filter(({ name }) => computedFieldOf(model, name));
+    if (computed.length === 0) return;
+    this.computedOf.set(watch, (this.computedOf.get(watch) ?? new Set()).add(record));
     const outdated = computed.filter((field) => !values.isCurrent(record, field));
+    progress.hasFailedField ||= computed.some(
+      (field) => !outdated.includes(field) && !values.has(record, field),
+    );
     if (outdated.length === 0) return;
     const missing = outdated.filter((field) => !values.has(record, field));
     // A query's first result waits for real values, which no gateway has for a draft.
@@ -223,7 +232,7 @@ interface Walk extends WatchedSite {
   readonly level: unknown;
   /** Whether a record on the path from the nearest row has pending edits. */
   readonly isEdited?: boolean;
-  readonly progress: { isComplete: boolean };
+  readonly progress: { isComplete: boolean; hasFailedField: boolean };
 }
 
 /** Returns the paging details that a connection selects. */
