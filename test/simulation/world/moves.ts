@@ -149,7 +149,9 @@ export class Moves {
       this.#managers.map(async (manager) => {
         // The first call may join a poll that began before the change, or while the gateway was deaf.
         const read = await manager.refresh().catch(() => undefined);
-        if (!isDeepStrictEqual(read, record)) await manager.refresh();
+        // A read can lose its messages.
+        if (!isDeepStrictEqual(read, record))
+          await manager.refresh().catch(() => manager.refresh());
       }),
     );
     return record;
