@@ -3,7 +3,7 @@ type Exact<T extends { [key: string]: unknown }> = { [K in keyof T]: T[K] };
 /** Internal type. DO NOT USE DIRECTLY. */
 export type Incremental<T> = T | { [P in keyof T]?: P extends ' $fragmentName' | '__typename' ? T[P] : never };
 import type { TypedDocumentNode as DocumentNode } from '@apollo/client';
-/** Conditions on a Article record, which must all hold. */
+/** Conditions on an Article record, which must all hold. */
 export type ArticleFilter = {
   /** All of these match. */
   and?: Array<ArticleFilter> | null | undefined;
