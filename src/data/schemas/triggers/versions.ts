@@ -4,6 +4,7 @@ import {
   isTombstone,
   latestUs,
   pastOf,
+  unreplacedVersions,
   visibleVersions,
   type Cell,
 } from '../../../replication/causality/cell.ts';
@@ -31,7 +32,9 @@ export function versionOf(cell: Cell, nowMs: number): Version | undefined {
     if (expiresAtMs <= nowMs) changedAtMs = Math.max(changedAtMs, expiresAtMs);
     return `${writeId} ${writtenAtUs} ${isTombstone(version, nowMs)}`;
   });
-  const id = hash('sha1', writes.sort().join('\n'), 'base64');
+  // A write that two gateways have run can have two values, which both count in a merge.
+  const values = new Set(unreplacedVersions(cell).map(({ value }) => value));
+  const id = hash('sha1', [...writes, ...values].sort().join('\n'), 'base64');
   return { id, writtenAtUs: newest.writtenAtUs, changedAtMs };
 }
 
