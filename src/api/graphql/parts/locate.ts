@@ -39,7 +39,7 @@ export interface Selected {
   readonly nodes: readonly FieldNode[];
 }
 
-/** What is needed to copy a field of the document into another one. */
+/** The fragments and variables that a copy of a field needs in another document. */
 export interface Origin {
   readonly fragments: ReturnType<typeof fragmentsOf>;
   readonly definitions: readonly VariableDefinitionNode[];

@@ -110,8 +110,8 @@ test.each([
 });
 
 test.each([
-  ['', allow('READ', 'false'), "from whoever the model's rules allow to `false`"],
-  [allow('READ', 'false'), '', "from `false` to whoever the model's rules allow"],
+  ['', allow('READ', 'false'), "from any user that the model's rules allow to `false`"],
+  [allow('READ', 'false'), '', "from `false` to any user that the model's rules allow"],
   [allow('READ', 'false'), allow('READ', own), `from \`false\` to \`${own}\``],
   [allow('READ', 'false'), allow('READ', 'true'), 'from `false` to `true`'],
 ])('the rule of a field is shown before and after: %s to %s', (before, after, change) => {

@@ -19,7 +19,7 @@ test('rules follow a renamed field, reach open subscriptions, and stay out of th
     const take = await follow({ feed: services.changes }, as, { keyspace: 'Note' });
     const { changes } = await here.push(sdlOf(`mail: String ${never('READ')}`));
     expect(changes.map(({ description }) => description)).toEqual([
-      "Change who may READ Note.mail from whoever the model's rules allow to `auth.sub == 'nobody'`.",
+      "Change who may READ Note.mail from any user that the model's rules allow to `auth.sub == 'nobody'`.",
     ]);
     expect(valuesOf(await services.store.get(as, { keyspace: 'Note', key: 'a' }, {}))).toEqual([
       { mail: null },

@@ -3,7 +3,7 @@ import { sameJson } from '../../sync/json.ts';
 import type { RecordState } from '../../sync/record-state.ts';
 import type { SyncData } from '../../sync/sync-data.ts';
 import type { Selected } from '../documents/selections.ts';
-import { membersOf, type Values } from '../schema/catalog.ts';
+import { membersOf, revisionOf, type Values } from '../schema/catalog.ts';
 import { byStoreName, leavesOf, merge, storeNameOf } from './summary-fields.ts';
 
 /** The member of a record's value that holds its computed fields, by `storeNameOf`. */
@@ -126,8 +126,4 @@ export function withoutComputed({ [computedMember]: _computed, ...stored }: Valu
 
 function covers({ leaves }: Read, field: Selected): boolean {
   return field.fields.length === 0 || leavesOf([field]).every((leaf) => leaves.includes(leaf));
-}
-
-function revisionOf(record: Values): unknown {
-  return membersOf(record['_meta'])['revision'];
 }

@@ -8,7 +8,7 @@ import type { RecordState } from '../../sync/record-state.ts';
 import { isEnough } from '../../sync/rereads.ts';
 import type { Follower } from '../../sync/source.ts';
 import { withoutComputed } from '../data/computed-values.ts';
-import { membersOf, type Values } from '../schema/catalog.ts';
+import { membersOf, revisionOf, type Values } from '../schema/catalog.ts';
 import type { ModelList } from '../schema/list-spec.ts';
 import type { ModelHost } from './model-host.ts';
 import { distinctSites, fieldOf, type Part } from './parts.ts';
@@ -110,8 +110,6 @@ export class FeedStart {
     );
   }
 }
-
-const revisionOf = (record: unknown) => membersOf(membersOf(record)['_meta'])['revision'];
 
 function fingerprintOf(record: Values): string {
   return bytesToHex(sha256(utf8ToBytes(canonicalStringify(withoutComputed(record))))).slice(0, 24);

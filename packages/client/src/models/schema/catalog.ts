@@ -235,6 +235,10 @@ export function recordKey(model: string, id: string): string {
   return `${model}:${id}`;
 }
 
+export function revisionOf(record: unknown): unknown {
+  return membersOf(membersOf(record)['_meta'])['revision'];
+}
+
 /** Reads a response or an argument as an object. Anything else has no members. */
 export function membersOf(value: unknown): Values {
   return typeof value === 'object' && value !== null ? (value as Values) : {};

@@ -108,7 +108,9 @@ export function describeRuleChanges(before: Model, after: Model): readonly strin
     ...fields.flatMap((field) =>
       compare(`${name}.${field.name}`, ({ shape: { fieldRules = [] } }, operation) => {
         const rules = fieldRules.filter((rule) => rule.field === memberName(field));
-        return conditionsOf(rules, operation).join(' or ') || "whoever the model's rules allow";
+        return (
+          conditionsOf(rules, operation).join(' or ') || "any user that the model's rules allow"
+        );
       }),
     ),
   ];
