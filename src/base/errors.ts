@@ -149,6 +149,12 @@ export function withoutStack<Result>(create: () => Result): Result {
   }
 }
 
+/** For `catch`: turns a StoreError into undefined, and rethrows any other error. */
+export function unlessUnexpected(error: unknown): undefined {
+  if (error instanceof StoreError) return undefined;
+  throw error;
+}
+
 /** Callers must truncate a long `details.value`, because it is sent to the client. */
 export function badInput(
   message: Phrase,

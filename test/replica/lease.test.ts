@@ -39,6 +39,13 @@ test('the first replica that responds stores the lease', async () => {
   expect(await first.tryAcquire()).toBeUndefined();
 });
 
+test('a renewal that is in flight does not outlive a release', async () => {
+  const { first } = setUp();
+  await first.acquire();
+  await Promise.all([first.acquire(), first.release()]);
+  expect(first.isHeld).toBe(false);
+});
+
 test('the lease is renewed while work runs, and not afterwards', async () => {
   const { clock, first, second } = setUp();
   await first.acquire();

@@ -40,7 +40,7 @@ export class Lease<R = Replica, T = number> {
   readonly #options: LeaseOptions<R>;
   readonly #claim: Claim<R, T>;
   #isHeld = false;
-  #validUntilMs = -Infinity;
+  #releases = 0;
   #expiresMs = -Infinity;
   #stopRenewing = (): void => undefined;
 
@@ -54,23 +54,19 @@ export class Lease<R = Replica, T = number> {
     return this.#isHeld;
   }
 
-  /** The time for which the last grant is certain to last. */
-  get remainingMs(): number {
-    return this.#isHeld ? this.#validUntilMs - this.#options.clock.monotonicMs() : 0;
-  }
-
   /** Takes or renews the lease. Returns undefined if it is denied; rejects if no replica responds. */
   async acquire(): Promise<Grant<R, T> | undefined> {
     const { clock, leaseMs } = this.#options;
-    const startMs = clock.monotonicMs();
+    const releases = this.#releases;
     let grant: Grant<R, T> | undefined;
     try {
       grant = await this.#claimFirst(leaseMs, callTimeoutMs);
+      // The replica may have received a concurrent release after this claim.
+      if (releases !== this.#releases) grant = undefined;
     } finally {
       this.#isHeld = grant !== undefined;
     }
     if (!grant) return undefined;
-    this.#validUntilMs = startMs + leaseMs;
     this.#expiresMs = clock.monotonicMs() + leaseMs;
     return grant;
   }
@@ -100,6 +96,7 @@ export class Lease<R = Replica, T = number> {
   async release(timeoutMs = callTimeoutMs): Promise<void> {
     this.#stopRenewing();
     this.#isHeld = false;
+    this.#releases += 1;
     if (this.#expiresMs <= this.#options.clock.monotonicMs()) return;
     await this.#claimFirst(0, timeoutMs).catch(() => undefined);
   }
@@ -146,7 +143,7 @@ export interface LeaseQuorum {
   readonly need: number;
 }
 
-/** Like `jobLease`, but a majority must grant it. Two gateways then do not both have `remainingMs`, even in a partition. */
+/** Like `jobLease`, but a majority must grant it. Gateways that reach different replicas then do not both get it. */
 export function majorityLease(
   name: string,
   { quorum, ...options }: LeaseTerms & { clock: Clock; quorum: () => LeaseQuorum },

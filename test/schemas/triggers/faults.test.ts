@@ -32,8 +32,42 @@ test('a gateway that stops lets its calls finish, and its successor repeats none
     await site.settle(300);
     await site.loops[site.calls[0].gateway].stop();
     await site.put('b', 'second');
-    await site.settle(10_000);
+    await site.settle(2_000);
     expect(site.seen()).toEqual(['a=first', 'b=second']);
+  }));
+
+test.each([1, 2, 3])('calls do not overlap while every gateway gets the lease, seed %i', (seed) => {
+  const [running, overlaps] = [new Set(), []];
+  const Post = async ({ record }, { signal }, site) => {
+    if (running.values().some((other) => !other.aborted)) overlaps.push(record.title);
+    running.add(signal);
+    await site.settle(2_500);
+    running.delete(signal);
+  };
+  const body = async (site) => {
+    const replicas = site.world.servers.map(({ replica }) => replica);
+    for (let at = 0; at < 100; at += 1) {
+      for (const replica of replicas)
+        if (at % 25 === 5) replica.claimRepair = async () => 0;
+        else if (at % 25 === 10) delete replica.claimRepair;
+      await site.put('a', `title ${at}`);
+      await site.settle(500);
+    }
+    await site.settle(15_000);
+    expect((await site.stored().readState()).term).toBeGreaterThan(4);
+    expect(overlaps).toEqual([]);
+    expect(site.seen().at(-1)).toBe('a=title 99');
+  };
+  return withTriggers({ Post }, body, { seed, gateways: 3 });
+});
+
+test('a page of the backlog is not read from a minority, which may hold an older one', () =>
+  withTriggers({}, async (site) => {
+    await site.stored().pages.write('t/Post/0', { term: 1, tasks: [] });
+    for (const server of site.world.servers.slice(1)) server.crash();
+    await expect(site.stored().pages.read('t/Post/0')).rejects.toMatchObject({
+      code: 'QUORUM_UNAVAILABLE',
+    });
   }));
 
 test.each([

@@ -282,6 +282,13 @@ function ignoringVersions(): Defects {
   return { handlers: (real) => ({ ...real, run: (call) => real.run({ ...call, version: '' }) }) };
 }
 
+function notAwaitingCalls(): Defects {
+  const signal = () => new AbortController().signal;
+  return {
+    handlers: (real) => ({ ...real, run: async (call) => void real.run({ ...call, signal }) }),
+  };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -376,6 +383,11 @@ export const applicationControls: readonly Control[] = [
     name: 'a trigger that has failed is not called again',
     ...{ scenario, violation: /^the trigger of .* did not finish/ },
     defects: ignoringFailedCalls,
+  },
+  {
+    name: 'a trigger is called again before it has returned',
+    ...{ scenario, violation: /^the call for .* overlaps the call for/ },
+    defects: notAwaitingCalls,
   },
   {
     name: "a trigger's idempotency key ignores the state",

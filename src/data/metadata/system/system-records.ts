@@ -142,6 +142,11 @@ export class SystemRecords<R extends object> implements Records<R> {
     return this.#cache.find(key, () => this.#load(key), deadlineMs, policy);
   }
 
+  /** Returns the record that a majority holds now. It uses no cache, and never settles for one replica. */
+  read(key: string): Promise<R | undefined> {
+    return this.#read(key);
+  }
+
   /** Returns the record from a read that starts after this call, and caches it. */
   reload(key: string): Promise<R | undefined> {
     return this.#cache.reload(key, () => this.#load(key));

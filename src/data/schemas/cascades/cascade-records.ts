@@ -36,7 +36,7 @@ export class CascadeRecords {
   }
 
   async read(job: Job): Promise<Backlog | undefined> {
-    return (await this.#records.reload(keyOf(job)))?.backlog;
+    return (await this.#records.read(keyOf(job)))?.backlog;
   }
 
   async add(job: Job, findings: Findings): Promise<void> {
@@ -59,7 +59,7 @@ export class CascadeRecords {
   }
 
   async readPositions(): Promise<Positions> {
-    return (await this.#records.reload(positionsKey))?.positions ?? {};
+    return (await this.#records.read(positionsKey))?.positions ?? {};
   }
 
   async savePositions(positions: Positions): Promise<void> {

@@ -21,10 +21,7 @@ export interface Term {
   end?(): void;
 }
 
-type HeldLease = Pick<
-  Lease<never, unknown>,
-  'isHeld' | 'remainingMs' | 'release' | 'renewWhile'
-> & {
+type HeldLease = Pick<Lease<never, unknown>, 'isHeld' | 'release' | 'renewWhile'> & {
   tryAcquire(): Promise<unknown>;
 };
 

@@ -20,8 +20,6 @@ export interface WorkerDeps extends RunDeps {
   readonly reads: Limiter;
   readonly pages: Limiter;
   readonly failures: FailureLog;
-  /** False once no further handler may start. */
-  readonly isActive: () => boolean;
   /** Ends the term, because the state in memory no longer matches the stored one. */
   readonly fail: (error: unknown) => void;
 }
@@ -147,7 +145,7 @@ export class KeyspaceWorker {
   }
 
   async #start(tasks: readonly Task[]): Promise<void> {
-    const { coordinator, reads, isActive } = this.#deps;
+    const { coordinator, reads } = this.#deps;
     const { subject } = this;
     const keys = tasks.map(({ key }) => key);
     this.#isReading = true;
@@ -158,8 +156,7 @@ export class KeyspaceWorker {
     this.#isReading = false;
     const runs = tasks.map(async (task, at) => {
       this.#startsMs.set(task.key, coordinator.clock.monotonicMs());
-      const running = isActive() && runTask(this.#deps, subject, task, results[at]);
-      this.#finish(task, running ? await running : { next: task });
+      this.#finish(task, await runTask(this.#deps, subject, task, results[at]));
     });
     this.#schedule();
     await Promise.all(runs);

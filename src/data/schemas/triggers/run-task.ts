@@ -1,6 +1,6 @@
 /** Reads the records of some tasks, calls their handlers, and decides what becomes of each task. */
 import type { LRUCache } from 'lru-cache';
-import { StoreError } from '../../../base/errors.ts';
+import { StoreError, unlessUnexpected } from '../../../base/errors.ts';
 import { backoffMs } from '../../../base/runtime/backoff.ts';
 import { latestUs } from '../../../replication/causality/cell.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
@@ -10,6 +10,7 @@ import type { EntryResult, Store } from '../../service/store.ts';
 import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
 import { maxDepth, type Causes } from './causes.ts';
 import type { Task } from './task-queue.ts';
+import type { TermFence } from './term-fence.ts';
 import type { HandlerFailure, Handlers, Target } from './trigger-api.ts';
 import { hasWrites, versionOf, type Version } from './versions.ts';
 
@@ -31,6 +32,9 @@ export interface RunDeps {
   readonly recent: LRUCache<string, Recent>;
   /** Has a function that aborts each call in flight. */
   readonly calls: Set<() => void>;
+  readonly fence: TermFence;
+  /** False while no further handler may start. */
+  readonly isActive: () => boolean;
 }
 
 export interface Subject extends Target {
@@ -78,11 +82,6 @@ export async function readRecords(
   });
 }
 
-function unlessUnexpected(error: unknown): undefined {
-  if (error instanceof StoreError) return undefined;
-  throw error;
-}
-
 export async function runTask(
   deps: RunDeps,
   subject: Subject,
@@ -99,6 +98,7 @@ export async function runTask(
   // The write is usually still on its way to the other replicas.
   if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
   const complete = isBehind ? await readFromAll(deps, keyspace, task.key) : read;
+  if (!deps.isActive()) return { next: task };
   const result = await handle(deps, subject, task, complete ?? read);
   if (typeof result === 'object') return { result, next: afterFailure(deps, task, result) };
   const next = complete ? undefined : reread({ ...task, failures: 0, isFailing: false });
@@ -160,7 +160,7 @@ const timeoutFailure = failureOf(
 const abortFailure = failureOf('ABORTED', 'This gateway no longer runs the triggers.');
 
 function call(
-  { coordinator, handlers, causes, calls }: RunDeps,
+  { coordinator, handlers, causes, calls, fence }: RunDeps,
   { trigger, model, keyspace }: Subject,
   { depth, failures }: Task,
   read: EntryResult & { readonly version: string },
@@ -182,8 +182,11 @@ function call(
       ...{ ...read, trigger, model, attempt: failures + 1 },
       signal: () =>
         calls.has(abort) ? (controller ??= new AbortController()).signal : AbortSignal.abort(),
-      write: (request, send) =>
-        calls.has(abort) ? causes.track(cause, request, send) : Promise.reject(endedError()),
+      write(request, send) {
+        // After a freeze, the handler may resume before the timer that would abort it.
+        if (!fence.isOpen) abort();
+        return calls.has(abort) ? causes.track(cause, request, send) : Promise.reject(endedError());
+      },
     })
     .then(end);
   return promise;

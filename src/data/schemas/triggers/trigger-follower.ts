@@ -6,7 +6,7 @@ import { fenceOlderGateways } from '../../metadata/keyspaces/older-gateways.ts';
 import { followerLeaseMs, LogFollower } from '../follower/log-follower.ts';
 import { TriggerTerm, type TermDeps } from './trigger-term.ts';
 
-export interface TriggerDeps extends Omit<TermDeps, 'lease'> {
+export interface TriggerDeps extends TermDeps {
   readonly sources: () => readonly ChangeSource[];
 }
 
@@ -53,7 +53,7 @@ export function followTriggers(deps: TriggerDeps): RunningTriggers {
     pollMs: 50,
     quietPollMs: 200,
     canFollow: register,
-    takeOver: () => TriggerTerm.open({ ...deps, lease }),
+    takeOver: () => TriggerTerm.open(deps),
   });
   const loop = follower.start();
   return {

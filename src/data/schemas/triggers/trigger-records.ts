@@ -18,6 +18,8 @@ const registrationSchema = z.object({
 
 const stateSchema = z.object({
   term: z.int(),
+  /** Set by a term that has ended all its calls, once no earlier term can have any. */
+  drainedTerm: z.int().optional(),
   positions: positionsSchema,
   triggers: z.record(z.string(), registrationSchema),
 });
@@ -104,7 +106,7 @@ class Table<R extends { readonly term: number }> {
   }
 
   read(key: string): Promise<R | undefined> {
-    return this.#records.reload(this.#prefix + key);
+    return this.#records.read(this.#prefix + key);
   }
 
   async list(prefix = ''): Promise<ReadonlyMap<string, R>> {
@@ -138,7 +140,8 @@ class Table<R extends { readonly term: number }> {
   }
 }
 
-function checkTerm(stored: { readonly term: number } | undefined, term: number): void {
+/** Throws CONFLICT if the record is from a later term. */
+export function checkTerm(stored: { readonly term: number } | undefined, term: number): void {
   if (stored && stored.term > term)
     throw new StoreError('CONFLICT', 'Another gateway has taken over the triggers.');
 }
@@ -167,7 +170,7 @@ export class TriggerRecords {
   }
 
   async readState(): Promise<TriggerState> {
-    return (await this.#state.reload(stateKey)) ?? initialState;
+    return (await this.#state.read(stateKey)) ?? initialState;
   }
 
   /** Makes the triggers that are new to the cluster apply to the writes from `sinceMs` on. */

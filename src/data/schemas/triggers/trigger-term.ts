@@ -15,6 +15,7 @@ import { Causes } from './causes.ts';
 import { KeyspaceWorker, type WorkerDeps } from './keyspace-worker.ts';
 import type { Recent, RunDeps } from './run-task.ts';
 import { targetsOf } from './targets.ts';
+import { TermFence } from './term-fence.ts';
 import type { Target } from './trigger-api.ts';
 import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
 
@@ -22,7 +23,6 @@ export interface TermDeps extends Pick<RunDeps, 'coordinator' | 'cluster' | 'sto
   readonly directory: Directory;
   readonly schemas: Pick<SchemaLookup, 'reload'>;
   readonly records: TriggerRecords;
-  readonly lease: { readonly remainingMs: number };
   /** Called when there is work, so that an idle gateway resumes the normal intervals of its loops. */
   readonly onWork: () => void;
 }
@@ -32,8 +32,6 @@ const loggingDelayMs = 10 * 60_000;
 /** `sinceMs` follows a reading of the clock only after this time, so that a step of the clock cannot overtake a write. */
 const settlingMs = 60_000;
 const advanceEveryMs = 25;
-/** Handlers stop this long before the lease expires. */
-const leaseMarginMs = 200;
 const maxConcurrentIo = 8;
 const schemaRange = rangeOf({ tenant: '$system', storageName: headRecords.name });
 
@@ -56,6 +54,7 @@ export class TriggerTerm implements Term {
   #loop: Loop | undefined;
   #failure: { readonly error: unknown } | undefined;
   #isActive = true;
+  #isDrained = false;
 
   static async open(deps: TermDeps): Promise<TriggerTerm> {
     const term = new TriggerTerm(deps, await deps.records.startTerm(deps.handlers.names));
@@ -76,22 +75,24 @@ export class TriggerTerm implements Term {
     return term;
   }
 
-  private constructor(deps: TermDeps, { term, positions, triggers }: TriggerState) {
-    const { coordinator, handlers, lease } = deps;
+  private constructor(deps: TermDeps, state: TriggerState) {
+    const { coordinator, handlers, records } = deps;
+    const { term, positions, triggers } = state;
+    const fence = new TermFence(coordinator.clock, records, state);
     const limiter = () => new Limiter({ maxRunning: maxConcurrentIo, maxQueued: Infinity });
     this.start = positions;
     this.#triggers = new Map(
       Object.entries(triggers).filter(([name]) => handlers.names.includes(name)),
     );
     this.#deps = {
-      ...{ ...deps, term, reads: limiter(), pages: limiter(), calls: new Set() },
+      ...{ ...deps, term, fence, reads: limiter(), pages: limiter(), calls: new Set() },
       causes: new Causes(coordinator.hybridClock),
       failures: new FailureLog(coordinator),
       recent: new LRUCache<string, Recent>({
         maxSize: 12_000_000,
         sizeCalculation: (_recent, name) => 300 + name.length,
       }),
-      isActive: () => this.#isActive && lease.remainingMs > leaseMarginMs,
+      isActive: () => this.#isActive && fence.isOpen,
       fail: (error) => {
         this.#failure ??= { error };
         this.end();
@@ -126,6 +127,7 @@ export class TriggerTerm implements Term {
       worker.observe(own);
       this.#busy.add(worker);
       this.#deps.onWork();
+      this.#confirm();
       worker.advance();
       await worker.backlog.spill();
     });
@@ -138,19 +140,26 @@ export class TriggerTerm implements Term {
     await forEachLimited([...this.#busy], maxConcurrentIo, (worker) => worker.save());
     this.#checkNotFailed();
     this.#advanceSince();
-    await records.saveState({ term, positions, triggers: Object.fromEntries(this.#triggers) });
+    const triggers = Object.fromEntries(this.#triggers);
+    await records.saveState({
+      term,
+      positions,
+      triggers,
+      ...(this.#isDrained && { drainedTerm: term }),
+    });
     for (const worker of this.#busy) if (worker.isIdle) this.#busy.delete(worker);
     this.#report();
   }
 
   /** Starts no more handlers, and gives those in flight some time to finish. */
   async drain(timeoutMs: number): Promise<void> {
-    const { coordinator, calls, lease } = this.#deps;
+    const { coordinator, calls, fence } = this.#deps;
     const { clock } = coordinator;
     this.#isActive = false;
-    const untilMs = clock.monotonicMs() + Math.min(timeoutMs, lease.remainingMs - leaseMarginMs);
+    const untilMs = clock.monotonicMs() + timeoutMs;
     while (calls.size > 0 && clock.monotonicMs() < untilMs) await clock.sleep(10);
     this.#abortCalls();
+    this.#isDrained = fence.hasWaited;
   }
 
   end(): void {
@@ -170,10 +179,17 @@ export class TriggerTerm implements Term {
   }
 
   #advance(): void {
-    const { lease, calls, onWork } = this.#deps;
+    const { fence, calls, onWork } = this.#deps;
     if (calls.size > 0 || this.hasUnsavedWork) onWork();
-    if (lease.remainingMs <= leaseMarginMs) this.#abortCalls();
+    if (!fence.isOpen) this.#abortCalls();
+    if (calls.size > 0 || this.#busy.size > 0) this.#confirm();
     for (const worker of this.#busy) worker.advance();
+  }
+
+  /** A term without work lets its permit lapse, so an idle cluster pays nothing. */
+  #confirm(): void {
+    const { fence, fail } = this.#deps;
+    if (fence.needsConfirming) fence.confirm().then(() => this.#advance(), fail);
   }
 
   /** A scan needs `sinceMs` to stay where it is. */

@@ -1,4 +1,4 @@
-/** Every record's last state reaches its trigger, and an idempotency key stands for one state of one record. */
+/** Every record's last state reaches its trigger, calls do not overlap, and an idempotency key stands for one state. */
 import type { Fields } from './history.ts';
 
 /** One call of a handler. */
@@ -9,6 +9,8 @@ export interface TriggerCall {
   readonly state: string;
   readonly idempotencyKey: string;
   readonly gateway: string;
+  /** The calls that had neither ended nor been aborted when this one started. */
+  readonly running: readonly TriggerCall[];
   /** Set once the handler has returned. */
   isDone: boolean;
 }
@@ -41,6 +43,15 @@ export function findMissedStates(
       ? `its last call, at ${call.gateway}, ${call.isDone ? 'had' : 'did not finish with'} ${call.state}`
       : 'it was never called';
     return `the trigger of ${name} misses the last state ${state}: ${instead}`;
+  });
+}
+
+/** Only one gateway calls handlers at a time, and it makes one call at a time for a record. */
+export function findOverlaps(calls: readonly TriggerCall[]): string[] {
+  return calls.flatMap(({ name, gateway, running }) => {
+    const other = running.find((call) => call.name === name || call.gateway !== gateway);
+    if (!other) return [];
+    return `the call for ${name} at ${gateway} overlaps the call for ${other.name} at ${other.gateway}`;
   });
 }
 

@@ -6,7 +6,7 @@ import {
   type Fields,
   type Subject,
 } from '../../checkers/application/history.ts';
-import { findReusedKeys } from '../../checkers/application/triggers.ts';
+import { findOverlaps, findReusedKeys } from '../../checkers/application/triggers.ts';
 import type { Scenario } from '../../scenario.ts';
 import { AntiEntropy } from '../../world/anti-entropy.ts';
 import type { Gateway } from '../../world/gateway.ts';
@@ -101,6 +101,7 @@ export const application: Scenario = {
     ].filter(([, count]) => count === 0);
     return [
       ...checkApplication(app.history),
+      ...findOverlaps(calls),
       ...findReusedKeys(calls),
       ...idle.map(([name]) => `too few ${name}`),
     ];

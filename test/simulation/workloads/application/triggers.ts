@@ -30,6 +30,8 @@ export function triggersOf(world: World): Triggers {
 export class Triggers {
   /** In the order of their starts. */
   readonly calls: TriggerCall[] = [];
+  /** The calls that have not returned, each with a test of whether it was aborted or killed. */
+  readonly #unfinished = new Map<TriggerCall, () => boolean>();
   readonly #world: World;
   readonly #random: Random;
 
@@ -61,9 +63,11 @@ export class Triggers {
   }
 
   #handler(model: string, { name: gateway, process }: Gateway) {
-    return async ({ id, record }, { idempotencyKey, attempt }): Promise<void> => {
+    return async ({ id, record }, { idempotencyKey, attempt, signal }): Promise<void> => {
       const [name, state] = [`${model} ${id}`, stateOf(model, record)];
-      const call = { name, state, idempotencyKey, gateway, isDone: false };
+      const running = [...this.#unfinished].flatMap(([call, hasEnded]) => (hasEnded() ? [] : call));
+      const call = { name, state, idempotencyKey, gateway, running, isDone: false };
+      this.#unfinished.set(call, () => signal.aborted || !process.alive);
       if (gateway !== (this.calls.at(-1)?.gateway ?? gateway)) countPath('trigger takeover');
       this.calls.push(call);
       this.#world.note(`${gateway} calls the trigger of ${name}, attempt ${attempt}: ${state}`);
@@ -71,6 +75,7 @@ export class Triggers {
       const fails = this.#random.next() < failingShare && attempt <= maxFailingAttempts;
       countPath(fails ? 'trigger failure' : 'trigger call');
       await process.clock.sleep(this.#random.next() * (isSlow ? maxSlowMs : 10));
+      this.#unfinished.delete(call);
       if (fails) throw new Error('the handler fails');
       call.isDone = true;
     };
