@@ -90,7 +90,7 @@ export function rejectOperation(key: PlacedKey, pending: PendingOperation): void
   }
   const contended = new StoreError(
     'CONTENDED',
-    `Too much contention on a key in keyspace "${key.keyspace}": the request lost every consensus round to concurrent requests. Nothing was written; retry it.`,
+    `The request for a key in keyspace "${key.keyspace}" won no consensus round in time, because of concurrent requests or replicas that did not respond. Nothing was written; retry it.`,
     { rounds: pending.rounds, retryAfterMs: 50 },
   );
   pending.reject(pending.error ?? contended);
