@@ -123,6 +123,18 @@ describe.each(['/graphql', '/app/graphql'])('custom fields at %s', (path) => {
     });
   });
 
+  test.each([
+    [20, undefined],
+    [100, expect.stringContaining('limit 131072 characters')],
+  ])('%i parts with their own variables each get a copy of the fields', async (length, message) => {
+    const query = `query ($on: Boolean!) { issues { nodes { ${'u'.repeat(2_000)}: url @include(if: $on) } } }`;
+    const part = { kind: 'record', path: ['issues', 'nodes'], id: 'a', computed: true };
+    const read = Array.from({ length }, (_, at) => ({ ...part, variables: { on: true, at } }));
+    const request = { variables: { on: true }, extensions: { quorate: { read } } };
+    const { errors } = await ask(query, { token: tokens.ada, path, ...request });
+    expect(errors?.[0].message).toEqual(message);
+  });
+
   test('the parent of a field lacks what its caller may not read', async () => {
     const seen = async (token) =>
       outcome(await ask('{ issue(id: "a") { seen } }', { token, path })).seen;

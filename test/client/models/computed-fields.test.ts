@@ -235,3 +235,19 @@ test('the status is interrupted while a field cannot be read', async () => {
     ['a: b:', 'a:late b:'],
   ]);
 });
+
+test.each(['label', 'note'])('a new argument of %s reaches later pages', async (field) => {
+  const query = gql(`query ($after: Cursor, $p: String!) {
+    tasks(first: 2, after: $after) { nodes { ${field}(prefix: $p) } pageInfo { endCursor } } }`);
+  const watched = client.watchQuery({ query, variables: { p: '#' } });
+  const seen = [];
+  watched.subscribe(({ data, loading }) => loading || seen.push(data && textOf(data)));
+  await pass(1_000);
+  const after = watched.getCurrentResult().data.tasks.pageInfo.endCursor;
+  await finish(watched.fetchMore({ variables: { after } }));
+  await pass(1_000);
+  seen.length = 0;
+  await finish(watched.setVariables({ p: '?' }));
+  await pass(3_000);
+  expect([seen[0], seen.at(-1)]).toEqual(['?a: ?b:', '?a: ?b: ?c: ?d:']);
+});
