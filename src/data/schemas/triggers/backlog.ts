@@ -43,6 +43,7 @@ export class Backlog {
   readonly #pages: (Page | 'loaded' | undefined)[] = [];
   readonly #storage = new Limiter({ maxRunning: 1, maxQueued: Infinity });
   #isStored = false;
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(deps: BacklogDeps) {
     this.#deps = deps;
@@ -65,7 +66,7 @@ export class Backlog {
 
   /** Moves tasks to pages until the queue is within its limit. If this rejects, the term must end. */
   async spill(): Promise<void> {
-    if (this.queue.isFull) await this.#storage.run(() => this.#spill());
+    if (this.queue.isFull) await this.#inTurn(() => this.#spill());
   }
 
   /** Returns true if `load` has a page to load. */
@@ -76,7 +77,7 @@ export class Backlog {
   /** Moves the page whose turn has come to the queue. If this rejects, the term must end. */
   load(nowMs: number): Promise<void> {
     const { records, term, key } = this.#deps;
-    return this.#storage.run(async () => {
+    return this.#inTurn(async () => {
       const due = this.#dueSlot(nowMs);
       if (!due) return;
       const page = await records.pages.read(`${key}/${due.slot}`);
@@ -91,7 +92,7 @@ export class Backlog {
   /** Stores the head, or removes the backlog if it is empty. Returns its size. */
   save(trigger: string): Promise<ReturnType<typeof sizeOf>> {
     const { records, term, key, storageName } = this.#deps;
-    return this.#storage.run(async () => {
+    return this.#inTurn(async () => {
       this.hasChanged = false;
       const tasks = this.queue.all().map(encodeTask);
       const pages = this.#pages.map((page): Head['pages'][number] =>
@@ -114,7 +115,18 @@ export class Backlog {
 
   /** Deletes the backlog of a keyspace that no longer exists. */
   discard(): Promise<void> {
-    return this.#storage.run(() => this.#remove());
+    return this.#inTurn(() => this.#remove());
+  }
+
+  /** After a failure, memory may list a page that was never stored, so nothing more may be stored. */
+  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#storage.run(async () => {
+      if (this.#failure) throw this.#failure.error;
+      return work().catch((error: unknown) => {
+        this.#failure = { error };
+        throw error;
+      });
+    });
   }
 
   async #remove(): Promise<void> {

@@ -4,7 +4,7 @@ import type { Limiter } from '../../../base/runtime/limiter.ts';
 import { pastOf } from '../../../replication/causality/cell.ts';
 import type { Change } from '../../../replication/replica/change-source.ts';
 import { detachedVector } from '../../service/cache/sizes.ts';
-import { keyOf } from '../follower/log-follower.ts';
+import { keyOf, storedName } from '../follower/log-follower.ts';
 import { Backlog } from './backlog.ts';
 import { isConflict, readRecords, recentKey, runTask } from './run-task.ts';
 import type { Outcome, RunDeps, Subject } from './run-task.ts';
@@ -54,11 +54,12 @@ export class KeyspaceWorker {
 
   constructor(deps: WorkerDeps, subject: Subject, coverage: Coverage | undefined) {
     const { storageName } = subject.keyspace;
-    this.#deps = deps;
+    this.#deps = { ...deps, isActive: () => !this.#isClosed && deps.isActive() };
     this.#key = keyOf(subject.keyspace);
     this.subject = subject;
     this.backlog = new Backlog({ ...deps, key: this.#key, storageName });
-    this.#coverage = this.#storedCoverage = coverage;
+    this.#storedCoverage = coverage;
+    this.#coverage = coverage?.scan ? { ...coverage, term: deps.term } : coverage;
   }
 
   /** True if it is stored that the logs and a scan have shown every change. */
@@ -92,7 +93,7 @@ export class KeyspaceWorker {
       const version = versionOf(cell, nowMs);
       if (!version || (version.changedAtMs < sinceMs && !expired)) continue;
       const { shown, handled } = recent.get(recentKey(keyspace, loggedKey)) ?? {};
-      if (shown === version.id) continue;
+      if (shown === version.id && !expired) continue;
       const key = detached(loggedKey);
       recent.set(recentKey(keyspace, key), { shown: version.id, ...(handled && { handled }) });
       const { writtenAtUs } = version;
@@ -109,7 +110,7 @@ export class KeyspaceWorker {
   /** Starts whatever is due and has room. */
   readonly advance = (): void => {
     this.#isScheduled = false;
-    if (this.#isClosed || !this.#deps.isActive()) return;
+    if (!this.#deps.isActive()) return;
     const nowMs = this.#deps.coordinator.clock.monotonicMs();
     const tasks = this.#isReading ? [] : this.#take(nowMs);
     if (tasks.length > 0) this.#start(tasks).catch(this.#deps.fail);
@@ -125,8 +126,11 @@ export class KeyspaceWorker {
     this.#storedCoverage = coverage;
   }
 
+  /** Aborts the calls in flight, which a new worker for the keyspace would repeat. */
   close(): void {
     this.#isClosed = true;
+    const name = storedName(this.subject.keyspace);
+    for (const [abort, keyspace] of this.#deps.calls) if (storedName(keyspace) === name) abort();
   }
 
   #take(nowMs: number): readonly Task[] {

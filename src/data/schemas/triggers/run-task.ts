@@ -12,7 +12,7 @@ import { maxDepth, type Causes } from './causes.ts';
 import type { Task } from './task-queue.ts';
 import type { TermFence } from './term-fence.ts';
 import type { HandlerFailure, Handlers, Target } from './trigger-api.ts';
-import { hasWrites, versionOf, type Version } from './versions.ts';
+import { hasWrites, maxSkewMs, versionOf, type Version } from './versions.ts';
 
 /** The recent history of a record, which saves repeats. Losing it costs only those. */
 export interface Recent {
@@ -30,8 +30,8 @@ export interface RunDeps {
   readonly causes: Causes;
   /** By `recentKey`. */
   readonly recent: LRUCache<string, Recent>;
-  /** Has a function that aborts each call in flight. */
-  readonly calls: Set<() => void>;
+  /** Has a function that aborts each call in flight, with the call's keyspace. */
+  readonly calls: Map<() => void, Keyspace>;
   readonly fence: TermFence;
   /** False while no further handler may start. */
   readonly isActive: () => boolean;
@@ -99,10 +99,23 @@ export async function runTask(
   if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
   const complete = isBehind ? await readFromAll(deps, keyspace, task.key) : read;
   if (!deps.isActive()) return { next: task };
-  const result = await handle(deps, subject, task, complete ?? read);
+  const state = { ...(complete ?? read), nowMs: clock.nowMs() };
+  const expiresInMs = firstExpiryMs(state.entry) - state.nowMs;
+  // The record has expired since it was read.
+  if (expiresInMs <= 0) return { next: reread(task) };
+  const expiresMs = clock.monotonicMs() + expiresInMs;
+  const result = await handle(deps, subject, task, state);
   if (typeof result === 'object') return { result, next: afterFailure(deps, task, result) };
-  const next = complete ? undefined : reread({ ...task, failures: 0, isFailing: false });
-  return { next, ...(result && { result }) };
+  const done = { ...task, failures: 0, isFailing: false };
+  // A task that stays must not make a loop look shorter.
+  const depth = task.depth + (result ? 1 : 0);
+  // A gateway whose clock is ahead may have logged this expiry already, and it is not logged twice.
+  const atExpiry = expiresInMs <= maxSkewMs ? { ...done, depth, dueMs: expiresMs } : undefined;
+  return { next: complete ? atExpiry : reread(done), ...(result && { result }) };
+}
+
+function firstExpiryMs({ live }: EntryResult['entry']): number {
+  return Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs));
 }
 
 /** Brings every write of the key that still exists to a majority. Returns undefined if one may be out of reach. */
@@ -119,17 +132,19 @@ async function handle(
   deps: RunDeps,
   subject: Subject,
   task: Task,
-  read: EntryResult,
+  { nowMs, ...read }: EntryResult & { readonly nowMs: number },
 ): Promise<Outcome['result']> {
-  const { coordinator, recent } = deps;
+  const { recent } = deps;
   const name = recentKey(subject.keyspace, task.key);
   const { entry } = read;
   // A task that has waited for long may outlive the tombstone of its record.
-  const version = versionOf(entry.cell, coordinator.clock.nowMs()) ?? purgedVersion(subject, task);
+  const version = versionOf(entry.cell, nowMs) ?? purgedVersion(subject, task);
   const { handled } = recent.get(name) ?? {};
+  const isDue = version !== undefined && version.id !== handled?.id;
+  // This version must not count as shown, because it may be from an outside write that ends the loop.
+  if (isDue && task.depth >= maxDepth) return loopFailure;
   recent.set(name, { shown: version?.id ?? '', ...(handled && { handled }) });
-  if (!version || version.id === handled?.id) return undefined;
-  if (task.depth >= maxDepth) return loopFailure;
+  if (!isDue) return undefined;
   const failure = await call(deps, subject, task, { ...read, version: version.id });
   if (failure) return failure;
   const { id, writtenAtUs } = version;
@@ -175,7 +190,7 @@ function call(
   };
   const abort = (): void => end(abortFailure);
   const cancel = coordinator.clock.after(handlerTimeoutMs, () => end(timeoutFailure));
-  calls.add(abort);
+  calls.set(abort, keyspace);
   const cause = { tenant: keyspace.tenant, depth: depth + 1 };
   void handlers
     .run({

@@ -5,6 +5,7 @@ import { majorityLease } from '../../../replication/replica/lease.ts';
 import { fenceOlderGateways } from '../../metadata/keyspaces/older-gateways.ts';
 import { followerLeaseMs, LogFollower } from '../follower/log-follower.ts';
 import { TriggerTerm, type TermDeps } from './trigger-term.ts';
+import { maxSkewMs } from './versions.ts';
 
 export interface TriggerDeps extends TermDeps {
   readonly sources: () => readonly ChangeSource[];
@@ -19,8 +20,6 @@ export interface RunningTriggers {
 
 const retryMs = 1_000;
 const drainMs = 2_000;
-/** A write just after the start may be dated by another gateway, whose clock is behind. */
-const maxSkewMs = 5_000;
 
 /** Runs the handlers whenever this gateway holds the lease. A trigger that is new applies to the writes from now on. */
 export function followTriggers(deps: TriggerDeps): RunningTriggers {
@@ -33,6 +32,7 @@ export function followTriggers(deps: TriggerDeps): RunningTriggers {
     try {
       // A replica call corrects the gateway's clock, so the start is dated after one.
       await records.readState();
+      // A write just after the start may be dated by another gateway, whose clock is behind.
       const sinceMs = clock.nowMs() - (clock.monotonicMs() - startedMs) - maxSkewMs;
       await records.register(handlers.names, sinceMs);
       await fenceOlderGateways(coordinator, cluster, 'run triggers', 'triggers');

@@ -56,7 +56,7 @@ const headSchema = pageSchema.extend({
 
 const coverageSchema = z.object({
   term: z.int(),
-  /** The keyspace, trigger and generation for which the scan has finished, or is in progress. */
+  /** The keyspace, trigger and generation for which the scan has finished, or is in progress. Empty if none. */
   id: z.string(),
   /** Set during a scan: the placement at its start, and each replica's last key, or true after its end. */
   scan: z

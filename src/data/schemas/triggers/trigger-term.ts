@@ -17,6 +17,7 @@ import type { Recent, RunDeps } from './run-task.ts';
 import { targetsOf } from './targets.ts';
 import { TermFence } from './term-fence.ts';
 import type { Target } from './trigger-api.ts';
+import { checkTerm } from './trigger-records.ts';
 import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
 
 export interface TermDeps extends Pick<RunDeps, 'coordinator' | 'cluster' | 'store' | 'handlers'> {
@@ -85,7 +86,7 @@ export class TriggerTerm implements Term {
       Object.entries(triggers).filter(([name]) => handlers.names.includes(name)),
     );
     this.#deps = {
-      ...{ ...deps, term, fence, reads: limiter(), pages: limiter(), calls: new Set() },
+      ...{ ...deps, term, fence, reads: limiter(), pages: limiter(), calls: new Map() },
       causes: new Causes(coordinator.hybridClock),
       failures: new FailureLog(coordinator),
       recent: new LRUCache<string, Recent>({
@@ -171,7 +172,7 @@ export class TriggerTerm implements Term {
   }
 
   #abortCalls(): void {
-    for (const abort of [...this.#deps.calls]) abort();
+    for (const abort of this.#deps.calls.keys()) abort();
   }
 
   #checkNotFailed(): void {
@@ -253,8 +254,11 @@ export class TriggerTerm implements Term {
       const unfollowed = (workers.get(tenant) ?? []).filter((worker) => !isFollowed(worker));
       for (const worker of unfollowed) await this.#close(worker);
       const closed = unfollowed.map(({ subject }) => keyOf(subject.keyspace));
-      for (const key of new Set([...closed, ...(stored.get(tenant) ?? [])]))
+      const followedKeys = new Set(followed.map(keyOf));
+      for (const key of new Set([...closed, ...(stored.get(tenant) ?? [])])) {
         await this.#discardIfDropped(key, keyspaces);
+        if (this.#coverages.get(key)?.id && !followedKeys.has(key)) await this.#uncover(key);
+      }
       for (const keyspace of followed) await this.#follow(keyspace, targets.get(keyspace.name));
     });
     this.#updateRanges();
@@ -270,19 +274,23 @@ export class TriggerTerm implements Term {
     const { records, term, coordinator } = this.#deps;
     const key = keyOf(keyspace);
     const subject = { ...target, keyspace, sinceMs: () => this.#sinceMs(target.trigger) };
-    const worker =
-      this.#workers.get(storedName(keyspace)) ??
-      new KeyspaceWorker(this.#deps, subject, this.#coverages.get(key));
+    const existing = this.#workers.get(storedName(keyspace));
+    const worker = existing ?? new KeyspaceWorker(this.#deps, subject, this.#coverages.get(key));
     const head = this.#heads.delete(key) ? await records.heads.claim(key, term) : undefined;
     if (head) worker.backlog.resume(head, coordinator.clock.monotonicMs());
     this.#coverages.delete(key);
     worker.subject = subject;
     worker.cover(this.#triggers.get(target.trigger)?.generation ?? '');
+    if (!existing && !worker.isCovered) {
+      // From here on, no earlier term can declare the scan finished, and every later one knows of it.
+      await worker.save();
+      checkTerm(await records.readState(), term);
+    }
     this.#workers.set(storedName(keyspace), worker);
     if (!worker.isIdle) this.#busy.add(worker);
   }
 
-  /** Keeps the backlog, in case the model or its trigger comes back. The keyspace will then need a scan. */
+  /** Keeps the backlog, in case the model or its trigger comes back. */
   async #close(worker: KeyspaceWorker): Promise<void> {
     const { keyspace } = worker.subject;
     const key = keyOf(keyspace);
@@ -291,7 +299,15 @@ export class TriggerTerm implements Term {
     this.#busy.delete(worker);
     await worker.save();
     this.#heads.set(key, keyspace);
-    await this.#deps.records.coverages.remove(key, this.#deps.term);
+    await this.#uncover(key);
+  }
+
+  /** The positions will pass the keyspace's changes, so it needs a scan if it is followed again. */
+  async #uncover(key: string): Promise<void> {
+    // Removing the record would let an earlier term write it again.
+    const none = { term: this.#deps.term, id: '' };
+    await this.#deps.records.coverages.write(key, none);
+    this.#coverages.set(key, none);
   }
 
   async #discardIfDropped(key: string, keyspaces: readonly Keyspace[]): Promise<void> {

@@ -21,6 +21,9 @@ export interface Version {
   readonly changedAtMs: number;
 }
 
+/** The most by which the clocks of two gateways are taken to differ. */
+export const maxSkewMs = 5_000;
+
 /** Returns undefined if the key has never been written. */
 export function versionOf(cell: Cell, nowMs: number): Version | undefined {
   const versions = visibleVersions(cell);

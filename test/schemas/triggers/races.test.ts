@@ -1,0 +1,162 @@
+/** Each test holds up one step of the follower, so that another event lands inside it. */
+import { expect, test } from '@jest/globals';
+import { StoreError } from '../../../src/base/errors.ts';
+import { doNothing, hang, many, minuteMs, posts, withTriggers } from './support.ts';
+
+/** Wraps each gateway's writes of system records. */
+function aroundRecords(site, around) {
+  for (const [index, { assembled }] of site.world.gateways.entries()) {
+    const { consensus, clock } = assembled.deps;
+    const run = consensus.run.bind(consensus);
+    consensus.run = (key, request) =>
+      around(key.ref.key, index, () =>
+        run(key, {
+          ...request,
+          plan: { ...request.plan, deadlineMs: clock.monotonicMs() + 5_000 },
+        }),
+      );
+  }
+}
+
+/** Wraps each gateway's reads of the records that need a call. */
+function aroundReads(site, around) {
+  for (const { assembled } of site.world.gateways) {
+    const { getEach } = assembled.store;
+    assembled.store.getEach = (...args) => around(() => getEach(...args));
+  }
+}
+
+const removePost = (site) =>
+  site.at().push('type Copy @model { id: ID! title: String count: Int }', { force: true });
+const restorePost = (site) =>
+  site.at().push(posts().replace('Post @model', '$& @renamed(from: "Post")'), { force: true });
+
+test('a page that could not be stored loses no task, although a save was waiting', () => {
+  let isBroken = true;
+  const done = new Set();
+  const Post = ({ id }) => (isBroken ? Promise.reject(new Error('down')) : done.add(id));
+  return withTriggers({ Post }, async (site) => {
+    await site.fill({ Post: many('p', 1_300, () => ({})) });
+    await site.settle(25_000);
+    const hit = Promise.withResolvers();
+    aroundRecords(site, async (key, _index, run) => {
+      if (!key.startsWith('trigger-page/') || !isBroken) return run();
+      await site.settle(4_000);
+      hit.resolve();
+      throw new StoreError('QUORUM_UNAVAILABLE', 'timed out');
+    });
+    await hit.promise;
+    isBroken = false;
+    await site.settle(minuteMs);
+    expect([await site.jobs(), done.size]).toEqual([[], 1_300]);
+  });
+});
+
+test('a write reaches the trigger although its model was absent when a term started', () =>
+  withTriggers({ Post: doNothing }, async (site) => {
+    await site.settle(5_000);
+    await site.deploy({});
+    await site.put('a', 'owed');
+    await removePost(site);
+    await site.deploy({ Post: doNothing });
+    await site.settle(15_000);
+    await restorePost(site);
+    await site.settle(15_000);
+    expect(site.seen()).toEqual(['a=owed']);
+  }));
+
+test('a call is aborted when its model is removed, and repeated when that returns', () => {
+  const signals = [];
+  const Post = (_change, { signal }) => signals.push(signal) === 1 && hang();
+  return withTriggers({ Post }, async (site) => {
+    await site.put('a', 'first');
+    await site.settle(1_000);
+    await removePost(site);
+    await site.settle(1_000);
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+    await restorePost(site);
+    await site.settle();
+    expect(site.seen()).toEqual(['a=first', 'a=first']);
+  });
+});
+
+test('an expiry between the read and the call reaches the trigger', () =>
+  withTriggers(
+    { Post: doNothing },
+    async (site) => {
+      aroundReads(site, (read) => read().finally(() => site.settle(1_200)));
+      await site.put('a', 'brief', { ttlSeconds: 1 });
+      await site.settle(15_000);
+      expect(site.seen()).toEqual(['a=null']);
+    },
+    { retireEveryMs: 500 },
+  ));
+
+test.each([3, 20])('an expiry after %i s reaches a follower whose clock is behind', (ttlSeconds) =>
+  withTriggers(
+    { Post: doNothing },
+    async (site) => {
+      await site.put('first', 'x');
+      await site.settle();
+      site.world.gateways[site.calls[0].gateway].process.skewMs = -1_500;
+      await site.put('a', 'brief', { ttlSeconds });
+      await site.settle(30_000);
+      expect([site.seen(), await site.jobs()]).toEqual([['first=x', 'a=brief', 'a=null'], []]);
+    },
+    { retireEveryMs: 300 },
+  ),
+);
+
+test('a loop on a record that is about to expire is stopped', () =>
+  withTriggers(
+    {
+      Post: ({ id }, { models }, site) =>
+        models.Post.upsert(id, { count: site.calls.length }, { ttlSeconds: 4 }),
+    },
+    async (site) => {
+      await site.put('a', 'loop');
+      await site.settle();
+      expect(site.calls).toHaveLength(16);
+    },
+  ));
+
+test('an outside write just before the read that would stop a loop ends the loop', () => {
+  const Post = ({ id, record: { title, count } }, { models }) =>
+    title === 'loop' && models.Post.upsert(id, { title, count: count + 1 });
+  return withTriggers({ Post }, async (site) => {
+    let calming;
+    aroundReads(site, async (read) => {
+      if (site.calls.length === 16) await (calming ??= site.put('a', 'calm'));
+      return read();
+    });
+    await site.put('a', 'loop');
+    await site.settle(15_000);
+    expect([site.seen().at(-1), await site.jobs()]).toEqual(['a=calm', []]);
+  });
+});
+
+test('an earlier term cannot finish a scan that a new term has taken over', () =>
+  withTriggers({ Post: doNothing }, async (site) => {
+    await site.settle(5_000);
+    const finished = await site.stored().coverages.read('t/Post');
+    await site.deploy({});
+    const scan = { layout: '', after: {} };
+    await site.stored().coverages.write('t/Post', { ...finished, scan });
+    await site.put('a', 'owed');
+    await site.deploy({ Post: hang });
+    const lateWrites = [];
+    aroundRecords(site, async (key, _index, run) => {
+      if (key === 'trigger-head/t/Post' && lateWrites.length === 0) {
+        lateWrites.push(
+          site
+            .stored()
+            .coverages.write('t/Post', finished)
+            .catch(({ code }) => code),
+        );
+        await lateWrites[0];
+      }
+      return run();
+    });
+    await site.settle(15_000);
+    expect(await Promise.all(lateWrites)).toEqual(['CONFLICT']);
+  }));
