@@ -1,7 +1,10 @@
 /** Each test holds up one step of the follower, so that another event lands inside it. */
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { StoreError } from '../../../src/base/errors.ts';
+import { LogTails } from '../../../src/data/schemas/follower/log-tails.ts';
 import { doNothing, hang, many, minuteMs, posts, withTriggers } from './support.ts';
+
+afterEach(() => jest.restoreAllMocks());
 
 /** Wraps each gateway's writes of system records. */
 function aroundRecords(site, around) {
@@ -24,6 +27,11 @@ function aroundReads(site, around) {
     const { getEach } = assembled.store;
     assembled.store.getEach = (...args) => around(() => getEach(...args));
   }
+}
+
+function withUnknownWrite(change) {
+  const context = new Map([...change.cell.context, ['elsewhere', 1]]);
+  return { ...change, cell: { ...change.cell, context } };
 }
 
 const removePost = (site) =>
@@ -59,11 +67,61 @@ test('a write reaches the trigger although its model was absent when a term star
     await site.put('a', 'owed');
     await removePost(site);
     await site.deploy({ Post: doNothing });
-    await site.settle(15_000);
+    await site.settle(13 * minuteMs);
     await restorePost(site);
     await site.settle(15_000);
     expect(site.seen()).toEqual(['a=owed']);
   }));
+
+test('a write reaches a trigger that is renamed with its model', () =>
+  withTriggers({ Post: doNothing }, async (site) => {
+    await site.settle(5_000);
+    await site.at().push(posts().replace('Post @model', 'Article @model @renamed(from: "Post")'));
+    await site.deploy({});
+    await site.put('a', 'owed');
+    await site.settle(8_000);
+    await site.deploy({ Article: doNothing });
+    await site.settle(15_000);
+    expect(site.seen()).toEqual(['a=owed']);
+  }));
+
+test('a slow successor that starts within a window of a log misses no later row', () =>
+  withTriggers({ Post: doNothing }, async (site) => {
+    const { read } = LogTails.prototype;
+    jest.spyOn(LogTails.prototype, 'read').mockImplementation(async function (...args) {
+      const batch = await read.apply(this, args);
+      if (batch.hasMore) await site.settle(1_000);
+      return batch;
+    });
+    await site.deploy({});
+    await site.fill({ Post: many('early', 30, () => ({})) });
+    await site.deploy({ Post: doNothing });
+    await site.settle(5_000);
+    await site.deploy({});
+    const { positions } = await site.stored().readState();
+    expect(Object.values(positions).some(({ window }) => window)).toBe(true);
+    await site.fill({ Post: many('owed', 300, () => ({})) });
+    await site.settle(11 * minuteMs);
+    await site.deploy({ Post: doNothing });
+    await site.settle(3 * minuteMs);
+    expect(new Set(site.calls.map(({ id }) => id)).size).toBe(330);
+  }));
+
+test('a loop is stopped while a write that a log has shown is out of reach', () => {
+  const Post = ({ id }, { models }, { calls }) =>
+    calls.length < 100 && models.Post.upsert(id, { count: calls.length });
+  return withTriggers({ Post }, async (site) => {
+    const { read } = LogTails.prototype;
+    jest.spyOn(LogTails.prototype, 'read').mockImplementation(async function (...args) {
+      const batch = await read.apply(this, args);
+      return { ...batch, changes: batch.changes.map(withUnknownWrite) };
+    });
+    site.world.servers[0].crash();
+    await site.put('a', 'loop');
+    await site.settle(30_000);
+    expect(site.calls).toHaveLength(16);
+  });
+});
 
 test('a call is aborted when its model is removed, and repeated when that returns', () => {
   const signals = [];

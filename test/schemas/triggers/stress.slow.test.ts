@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { doNothing, hang, many, posts, withTriggers } from './support.ts';
+import { doNothing, hang, many, minuteMs, posts, withTriggers } from './support.ts';
 
 test('a large backlog is stored in pages, which survive a takeover and are then removed', () => {
   const count = 1_700;
@@ -15,6 +15,17 @@ test('a large backlog is stored in pages, which survive a takeover and are then 
     await site.settle(20_000);
     expect([handled.length, new Set(handled).size]).toEqual([count, count]);
     expect([await site.jobs(), await pages()]).toEqual([[], []]);
+  });
+}, 120_000);
+
+test('more records than fit in memory hang, and hold up no others', () => {
+  const Post = ({ id }, _context, site) => (id.startsWith('bad') ? hang() : site.settle(950));
+  return withTriggers({ Post }, async (site) => {
+    await site.fill({ Post: many('bad', 1_100, () => ({})) });
+    await site.settle(3.2 * minuteMs);
+    await site.fill({ Post: many('good', 600, () => ({})) });
+    await site.settle(minuteMs);
+    expect(new Set(site.calls.map(({ id }) => id)).size).toBe(1_700);
   });
 }, 120_000);
 

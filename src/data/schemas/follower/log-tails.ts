@@ -43,7 +43,9 @@ export class LogTails {
       this.#cluster.members.map(async ({ id, state }) => {
         const page = state === 'DOWN' ? undefined : await this.#readPage(id, from[id], ranges);
         const unread = { changes: [], position: from[id], hasGap: false, hasMore: false };
-        return { id, ...unread, ...page, isComplete: page?.hasMore === false };
+        // The last page of a window ends where the log ended when that window was opened.
+        const isComplete = page?.hasMore === false && !from[id]?.window;
+        return { id, ...unread, ...page, isComplete };
       }),
     );
     const departed = Object.keys(from).filter((id) => !pages.some((page) => page.id === id));

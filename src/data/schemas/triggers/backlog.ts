@@ -157,11 +157,16 @@ export class Backlog {
   }
 
   #dueSlot(nowMs: number): { readonly slot: number; readonly dueMs: number } | undefined {
-    let first: { slot: number; dueMs: number } | undefined;
-    for (const [slot, page] of this.#pages.entries())
-      if (typeof page === 'object' && page.dueMs < (first?.dueMs ?? Infinity))
-        first = { slot, dueMs: page.dueMs };
-    return first && first.dueMs <= nowMs && this.queue.needsPage(first.dueMs) ? first : undefined;
+    const firsts = new Map<boolean, { slot: number; dueMs: number; isFailing: boolean }>();
+    for (const [slot, page] of this.#pages.entries()) {
+      if (typeof page !== 'object' || page.dueMs > nowMs) continue;
+      const isFailing = page.failing > 0;
+      if (page.dueMs < (firsts.get(isFailing)?.dueMs ?? Infinity))
+        firsts.set(isFailing, { slot, dueMs: page.dueMs, isFailing });
+    }
+    return [...firsts.values()]
+      .sort((a, b) => a.dueMs - b.dueMs)
+      .find((first) => this.queue.needsPage(first));
   }
 }
 

@@ -20,6 +20,8 @@ export interface WorkerDeps extends RunDeps {
   readonly reads: Limiter;
   readonly pages: Limiter;
   readonly failures: FailureLog;
+  /** Returns the time from which a keyspace with this coverage may still be owed calls. */
+  readonly owedSinceMs: (coverage: Coverage | undefined) => number | undefined;
   /** Ends the term, because the state in memory no longer matches the stored one. */
   readonly fail: (error: unknown) => void;
 }
@@ -62,6 +64,10 @@ export class KeyspaceWorker {
     this.#coverage = coverage?.scan ? { ...coverage, term: deps.term } : coverage;
   }
 
+  get coverage(): Coverage | undefined {
+    return this.#coverage;
+  }
+
   /** True if it is stored that the logs and a scan have shown every change. */
   get isCovered(): boolean {
     return this.#coverage === this.#storedCoverage && !this.#coverage?.scan;
@@ -80,7 +86,9 @@ export class KeyspaceWorker {
     const { keyspace, trigger } = this.subject;
     const id = `${keyspace.storageName} ${trigger} ${generation}`;
     if (this.#coverage?.id === id) return;
-    this.#coverage = { term: this.#deps.term, id, scan: startOfScan(this.#deps.cluster, keyspace) };
+    const { term, cluster, owedSinceMs } = this.#deps;
+    const [sinceMs, scan] = [owedSinceMs(this.#coverage), startOfScan(cluster, keyspace)];
+    this.#coverage = { term, id, trigger, sinceMs, scan };
   }
 
   /** Adds a task for each change that is new. Call `backlog.spill` afterwards. */
@@ -88,14 +96,17 @@ export class KeyspaceWorker {
     const { coordinator, recent, causes } = this.#deps;
     const { keyspace } = this.subject;
     const [nowMs, dueMs] = [coordinator.clock.nowMs(), coordinator.clock.monotonicMs()];
-    const sinceMs = this.subject.sinceMs();
+    const sinceMs = Math.min(this.subject.sinceMs(), this.#coverage?.sinceMs ?? Infinity);
     for (const { key: loggedKey, cell, expired } of changes) {
       const version = versionOf(cell, nowMs);
       if (!version || (version.changedAtMs < sinceMs && !expired)) continue;
       const { shown, handled } = recent.get(recentKey(keyspace, loggedKey)) ?? {};
-      if (shown === version.id && !expired) continue;
+      if (!expired && (shown === version.proposal || handled?.id === version.id)) continue;
       const key = detached(loggedKey);
-      recent.set(recentKey(keyspace, key), { shown: version.id, ...(handled && { handled }) });
+      recent.set(recentKey(keyspace, key), {
+        shown: version.proposal,
+        ...(handled && { handled }),
+      });
       const { writtenAtUs } = version;
       // A slow log repeats the earlier steps of a loop, which must not make it look shorter.
       const depth =
@@ -223,7 +234,7 @@ export class KeyspaceWorker {
     this.#scanAtMs = endMs + (next === coverage.scan ? scanRetryMs : restMs);
     this.observe(rows);
     if (this.#coverage === coverage && next !== coverage.scan)
-      this.#coverage = { ...coverage, scan: next };
+      this.#coverage = { ...coverage, scan: next, sinceMs: next && coverage.sinceMs };
     await this.backlog.spill();
   }
 }

@@ -16,7 +16,7 @@ import { hasWrites, maxSkewMs, versionOf, type Version } from './versions.ts';
 
 /** The recent history of a record, which saves repeats. Losing it costs only those. */
 export interface Recent {
-  /** The ID of the last version that a log or a read has shown. */
+  /** The `proposal` of the last version that a log or a read has shown. */
   readonly shown: string;
   readonly handled?: Pick<Version, 'id' | 'writtenAtUs'> & { readonly depth: number };
 }
@@ -106,11 +106,10 @@ export async function runTask(
   const expiresMs = clock.monotonicMs() + expiresInMs;
   const result = await handle(deps, subject, task, state);
   if (typeof result === 'object') return { result, next: afterFailure(deps, task, result) };
-  const done = { ...task, failures: 0, isFailing: false };
   // A task that stays must not make a loop look shorter.
-  const depth = task.depth + (result ? 1 : 0);
+  const done = { ...task, depth: task.depth + (result ? 1 : 0), failures: 0, isFailing: false };
   // A gateway whose clock is ahead may have logged this expiry already, and it is not logged twice.
-  const atExpiry = expiresInMs <= maxSkewMs ? { ...done, depth, dueMs: expiresMs } : undefined;
+  const atExpiry = expiresInMs <= maxSkewMs ? { ...done, dueMs: expiresMs } : undefined;
   return { next: complete ? atExpiry : reread(done), ...(result && { result }) };
 }
 
@@ -143,12 +142,12 @@ async function handle(
   const isDue = version !== undefined && version.id !== handled?.id;
   // This version must not count as shown, because it may be from an outside write that ends the loop.
   if (isDue && task.depth >= maxDepth) return loopFailure;
-  recent.set(name, { shown: version?.id ?? '', ...(handled && { handled }) });
+  recent.set(name, { shown: version?.proposal ?? '', ...(handled && { handled }) });
   if (!isDue) return undefined;
   const failure = await call(deps, subject, task, { ...read, version: version.id });
   if (failure) return failure;
   const { id, writtenAtUs } = version;
-  const { shown = id } = recent.get(name) ?? {};
+  const { shown = version.proposal } = recent.get(name) ?? {};
   recent.set(name, { shown, handled: { id, writtenAtUs, depth: task.depth } });
   return 'OK';
 }
@@ -157,7 +156,8 @@ function purgedVersion({ sinceMs }: Subject, { seen }: Task): Version | undefine
   const writtenAtUs = latestUs(seen);
   const changedAtMs = writtenAtUs / 1_000;
   const isOld = changedAtMs < sinceMs();
-  return isOld ? { id: `purged ${writtenAtUs}`, writtenAtUs, changedAtMs } : undefined;
+  const id = `purged ${writtenAtUs}`;
+  return isOld ? { id, proposal: id, writtenAtUs, changedAtMs } : undefined;
 }
 
 function failureOf(code: string, message: string): HandlerFailure {

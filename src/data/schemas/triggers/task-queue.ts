@@ -20,6 +20,7 @@ export interface Task {
 
 /** The number of tasks that move to or from storage together. */
 export const pageTasks = 500;
+/** Failing tasks have as much room again, so that they cannot push the others out to pages. */
 const maxWaiting = 2 * pageTasks;
 
 export function newTask(change: Pick<Task, 'key' | 'seen' | 'depth'>, nowMs: number): Task {
@@ -55,7 +56,7 @@ export class TaskQueue {
   }
 
   get isFull(): boolean {
-    return this.#waiting.size > maxWaiting;
+    return this.#overflowing() !== undefined;
   }
 
   /** Returns one task for each key, including those that are running. */
@@ -89,19 +90,26 @@ export class TaskQueue {
     if (next) this.add(next);
   }
 
-  /** Removes the page of tasks that are due last. */
+  /** Removes the page of tasks that are due last. Either all of them are failing, or none is. */
   evict(): readonly Task[] {
-    const byDueTime = [...this.#waiting.values()].sort((a, b) => compare(a.dueMs, b.dueMs));
+    const byDueTime = this.#overflowing()?.sort((a, b) => compare(a.dueMs, b.dueMs)) ?? [];
     const evicted = byDueTime.slice(-pageTasks);
     for (const { key } of evicted) this.#waiting.delete(key);
     return evicted;
   }
 
-  /** Returns true if a stored page that is due at `dueMs` would soon have its turn. */
-  needsPage(dueMs: number): boolean {
+  /** Returns true if a stored page whose first task is like this one would soon have its turn. */
+  needsPage({ dueMs, isFailing }: Pick<Task, 'dueMs' | 'isFailing'>): boolean {
     let earlier = 0;
-    for (const task of this.#waiting.values()) if (task.dueMs <= dueMs) earlier += 1;
+    for (const task of this.#waiting.values())
+      if (task.isFailing === isFailing && task.dueMs <= dueMs) earlier += 1;
     return earlier < pageTasks / 2;
+  }
+
+  #overflowing(): Task[] | undefined {
+    if (this.#waiting.size <= maxWaiting) return undefined;
+    const groups = Map.groupBy(this.#waiting.values(), ({ isFailing }) => isFailing);
+    return groups.values().find(({ length }) => length > maxWaiting);
   }
 }
 

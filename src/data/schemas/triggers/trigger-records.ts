@@ -58,6 +58,9 @@ const coverageSchema = z.object({
   term: z.int(),
   /** The keyspace, trigger and generation for which the scan has finished, or is in progress. Empty if none. */
   id: z.string(),
+  trigger: z.string().optional(),
+  /** Until a scan has finished: the time from which an earlier coverage left calls owed. */
+  sinceMs: z.number().optional(),
   /** Set during a scan: the placement at its start, and each replica's last key, or true after its end. */
   scan: z
     .object({ layout: z.string(), after: z.record(z.string(), z.string().or(z.literal(true))) })

@@ -94,6 +94,10 @@ export class TriggerTerm implements Term {
         sizeCalculation: (_recent, name) => 300 + name.length,
       }),
       isActive: () => this.#isActive && fence.isOpen,
+      owedSinceMs: (coverage) => {
+        const { trigger = '', sinceMs } = coverage ?? {};
+        return sinceMs ?? (this.#triggers.get(trigger) ?? triggers[trigger])?.sinceMs;
+      },
       fail: (error) => {
         this.#failure ??= { error };
         this.end();
@@ -257,7 +261,8 @@ export class TriggerTerm implements Term {
       const followedKeys = new Set(followed.map(keyOf));
       for (const key of new Set([...closed, ...(stored.get(tenant) ?? [])])) {
         await this.#discardIfDropped(key, keyspaces);
-        if (this.#coverages.get(key)?.id && !followedKeys.has(key)) await this.#uncover(key);
+        const coverage = this.#coverages.get(key);
+        if (coverage?.id && !followedKeys.has(key)) await this.#uncover(key, coverage);
       }
       for (const keyspace of followed) await this.#follow(keyspace, targets.get(keyspace.name));
     });
@@ -299,14 +304,15 @@ export class TriggerTerm implements Term {
     this.#busy.delete(worker);
     await worker.save();
     this.#heads.set(key, keyspace);
-    await this.#uncover(key);
+    await this.#uncover(key, worker.coverage);
   }
 
   /** The positions will pass the keyspace's changes, so it needs a scan if it is followed again. */
-  async #uncover(key: string): Promise<void> {
+  async #uncover(key: string, coverage: Coverage | undefined): Promise<void> {
+    const { records, term, owedSinceMs } = this.#deps;
     // Removing the record would let an earlier term write it again.
-    const none = { term: this.#deps.term, id: '' };
-    await this.#deps.records.coverages.write(key, none);
+    const none = { term, id: '', sinceMs: owedSinceMs(coverage) };
+    await records.coverages.write(key, none);
     this.#coverages.set(key, none);
   }
 

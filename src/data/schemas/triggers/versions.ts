@@ -15,6 +15,8 @@ import { policies } from '../../metadata/policies.ts';
 export interface Version {
   /** The same on every replica that has the same writes. Consensus rounds that write nothing leave it as it is. */
   readonly id: string;
+  /** Unlike `id`, it differs if a write that has lost its consensus round is proposed again. */
+  readonly proposal: string;
   /** The time of the newest write. */
   readonly writtenAtUs: number;
   /** The time of the last write, consensus round or expiry, in Unix ms. */
@@ -29,7 +31,8 @@ export function versionOf(cell: Cell, nowMs: number): Version | undefined {
   const versions = visibleVersions(cell);
   const [newest] = versions;
   if (!newest) return undefined;
-  let changedAtMs = latestUs(pastOf(cell)) / 1_000;
+  const pastUs = latestUs(pastOf(cell));
+  let changedAtMs = pastUs / 1_000;
   const writes = versions.map((version) => {
     const { writeId, writtenAtUs, expiresAtMs = Infinity } = version;
     if (expiresAtMs <= nowMs) changedAtMs = Math.max(changedAtMs, expiresAtMs);
@@ -38,7 +41,7 @@ export function versionOf(cell: Cell, nowMs: number): Version | undefined {
   // A write that two gateways have run can have two values, which both count in a merge.
   const values = new Set(unreplacedVersions(cell).map(({ value }) => value));
   const id = hash('sha1', [...writes, ...values].sort().join('\n'), 'base64');
-  return { id, writtenAtUs: newest.writtenAtUs, changedAtMs };
+  return { id, proposal: `${id} ${pastUs}`, writtenAtUs: newest.writtenAtUs, changedAtMs };
 }
 
 /** Returns true if the cell has these writes, or later ones that replace them. */
