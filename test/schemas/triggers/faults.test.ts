@@ -133,23 +133,40 @@ test('a tombstone outlives its grace period until a trigger that lags has seen i
   withTriggers(
     { Post: doNothing },
     async (site) => {
-      const reap = async (keyspace) => {
-        const { repair } = site.at().assembled;
-        return repair.reaper.reap((await repair.keyspaces()).find(({ name }) => name === keyspace));
-      };
       await site.fill({ Post: { gone: {} }, Copy: { gone: {} } });
       await site.settle();
       await site.deploy({});
       for (const keyspace of ['Post', 'Copy']) await site.delete(keyspace, 'gone');
       await site.settle(2 * minuteMs);
-      expect(await reap('Copy')).toEqual({ collected: 1, kept: 0 });
-      expect(await reap('Post')).toEqual({ collected: 0, kept: 1 });
+      expect(await site.reap('Copy')).toEqual({ collected: 1, kept: 0 });
+      expect(await site.reap('Post')).toEqual({ collected: 0, kept: 1 });
       site.trimLogs();
       await site.deploy({ Post: doNothing });
       await site.settle(15_000);
       expect(site.calls.map(({ record }) => record?.id)).toEqual(['gone', undefined]);
       await site.settle(13 * minuteMs);
-      expect(await reap('Post')).toEqual({ collected: 1, kept: 0 });
+      expect(await site.reap('Post')).toEqual({ collected: 1, kept: 0 });
     },
     { tombstoneGraceMs: 1_000 },
   ));
+
+test.each([
+  ['deletion', (site) => site.put('a', 'first').then(() => site.delete('Post', 'a'))],
+  ['expiry', (site) => site.put('a', 'first', { ttlSeconds: 1 })],
+])('a failing %s keeps its idempotency key after its row is purged', (_, remove) => {
+  let isDown = true;
+  const Post = () => isDown && Promise.reject(new Error('The mail service is down.'));
+  const body = async (site) => {
+    await remove(site);
+    await site.settle(13 * minuteMs);
+    expect(await site.reap('Post')).toEqual({ collected: 1, kept: 0 });
+    const callsBefore = site.calls.length;
+    isDown = false;
+    await site.killAll();
+    await site.settle(15_000);
+    expect([site.seen().slice(callsBefore), await site.jobs()]).toEqual([['a=null'], []]);
+    const deletions = site.calls.filter(({ record }) => record === null);
+    expect(new Set(deletions.map(({ idempotencyKey }) => idempotencyKey)).size).toBe(1);
+  };
+  return withTriggers({ Post }, body, { tombstoneGraceMs: 1_000 });
+});

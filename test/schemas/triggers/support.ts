@@ -84,6 +84,12 @@ class TriggerSite extends Site {
     for (const { log } of this.world.servers) log.trim(Infinity);
   }
 
+  /** Purges the keyspace's tombstones that are no longer needed. */
+  async reap(keyspace) {
+    const { repair } = this.at().assembled;
+    return repair.reaper.reap((await repair.keyspaces()).find(({ name }) => name === keyspace));
+  }
+
   async jobs(index = 0) {
     const all = await this.at(index).assembled.jobs.report('t');
     return all.filter(({ kind }) => kind === 'TRIGGER');

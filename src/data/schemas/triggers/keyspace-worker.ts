@@ -107,13 +107,14 @@ export class KeyspaceWorker {
         shown: version.proposal,
         ...(handled && { handled }),
       });
-      const { writtenAtUs } = version;
+      const { writtenAtUs, deletion } = version;
       // A slow log repeats the earlier steps of a loop, which must not make it look shorter.
       const depth =
         handled && writtenAtUs < handled.writtenAtUs
           ? handled.depth + 1
           : causes.depthOf(keyspace.tenant, { keyspace: keyspace.name, key }, writtenAtUs);
-      this.backlog.queue.add(newTask({ key, seen: detachedVector(pastOf(cell)), depth }, dueMs));
+      const seen = detachedVector(pastOf(cell));
+      this.backlog.queue.add(newTask({ key, seen, deletion, depth }, dueMs));
       this.backlog.hasChanged = true;
     }
   }

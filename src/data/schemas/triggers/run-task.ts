@@ -99,15 +99,18 @@ export async function runTask(
   if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
   const complete = isBehind ? await readFromAll(deps, keyspace, task.key) : read;
   if (!deps.isActive()) return { next: task };
-  const state = { ...(complete ?? read), nowMs: clock.nowMs() };
-  const expiresInMs = firstExpiryMs(state.entry) - state.nowMs;
+  const [state, nowMs] = [complete ?? read, clock.nowMs()];
+  const expiresInMs = firstExpiryMs(state.entry) - nowMs;
   // The record has expired since it was read.
   if (expiresInMs <= 0) return { next: reread(task) };
   const expiresMs = clock.monotonicMs() + expiresInMs;
-  const result = await handle(deps, subject, task, state);
-  if (typeof result === 'object') return { result, next: afterFailure(deps, task, result) };
+  // A task that has waited for long may outlive the tombstone of its record.
+  const version = versionOf(state.entry.cell, nowMs) ?? purgedVersion(subject, task);
+  const result = await handle(deps, subject, task, { ...state, version });
+  const called = { ...task, deletion: version?.deletion ?? task.deletion };
+  if (typeof result === 'object') return { result, next: afterFailure(deps, called, result) };
   // A task that stays must not make a loop look shorter.
-  const done = { ...task, depth: task.depth + (result ? 1 : 0), failures: 0, isFailing: false };
+  const done = { ...called, depth: task.depth + (result ? 1 : 0), failures: 0, isFailing: false };
   // A gateway whose clock is ahead may have logged this expiry already, and it is not logged twice.
   const atExpiry = expiresInMs <= maxSkewMs ? { ...done, dueMs: expiresMs } : undefined;
   return { next: complete ? atExpiry : reread(done), ...(result && { result }) };
@@ -131,13 +134,10 @@ async function handle(
   deps: RunDeps,
   subject: Subject,
   task: Task,
-  { nowMs, ...read }: EntryResult & { readonly nowMs: number },
+  { version, ...read }: EntryResult & { readonly version: Version | undefined },
 ): Promise<Outcome['result']> {
   const { recent } = deps;
   const name = recentKey(subject.keyspace, task.key);
-  const { entry } = read;
-  // A task that has waited for long may outlive the tombstone of its record.
-  const version = versionOf(entry.cell, nowMs) ?? purgedVersion(subject, task);
   const { handled } = recent.get(name) ?? {};
   const isDue = version !== undefined && version.id !== handled?.id;
   // This version must not count as shown, because it may be from an outside write that ends the loop.
@@ -152,12 +152,12 @@ async function handle(
   return 'OK';
 }
 
-function purgedVersion({ sinceMs }: Subject, { seen }: Task): Version | undefined {
+function purgedVersion({ sinceMs }: Subject, { seen, deletion }: Task): Version | undefined {
   const writtenAtUs = latestUs(seen);
   const changedAtMs = writtenAtUs / 1_000;
   const isOld = changedAtMs < sinceMs();
-  const id = `purged ${writtenAtUs}`;
-  return isOld ? { id, proposal: id, writtenAtUs, changedAtMs } : undefined;
+  const id = deletion ?? `purged ${writtenAtUs}`;
+  return isOld ? { id, proposal: id, deletion: id, writtenAtUs, changedAtMs } : undefined;
 }
 
 function failureOf(code: string, message: string): HandlerFailure {

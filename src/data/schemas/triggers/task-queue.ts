@@ -1,11 +1,17 @@
 /** The records of one keyspace that wait for their trigger, as far as they are in memory. It does no I/O. */
-import { merge, type VersionVector } from '../../../replication/causality/version-vector.ts';
+import {
+  includes,
+  merge,
+  type VersionVector,
+} from '../../../replication/causality/version-vector.ts';
 
 /** A record whose handler must run. */
 export interface Task {
   readonly key: string;
   /** The writes that the logs have shown. The task remains until a majority has them, or no replica does. */
   readonly seen: VersionVector;
+  /** The version's ID if the record is deleted. It keeps the idempotency key the same after the tombstone is purged. */
+  readonly deletion: string | undefined;
   /** The number of handlers in a row whose writes led to this one. It is 0 after anybody else's write. */
   readonly depth: number;
   /** The consecutive calls of the handler that failed. */
@@ -23,7 +29,10 @@ export const pageTasks = 500;
 /** Failing tasks have as much room again, so that they cannot push the others out to pages. */
 const maxWaiting = 2 * pageTasks;
 
-export function newTask(change: Pick<Task, 'key' | 'seen' | 'depth'>, nowMs: number): Task {
+export function newTask(
+  change: Pick<Task, 'key' | 'seen' | 'deletion' | 'depth'>,
+  nowMs: number,
+): Task {
   return { ...change, failures: 0, rereads: 0, isFailing: false, dueMs: nowMs };
 }
 
@@ -31,9 +40,11 @@ export function newTask(change: Pick<Task, 'key' | 'seen' | 'depth'>, nowMs: num
 function combine(a: Task, b: Task): Task {
   const [failed, other] = a.failures >= b.failures ? [a, b] : [b, a];
   const keepsWaiting = failed.failures > 0 && other.depth > 0;
+  const seen = merge(a.seen, b.seen);
   return {
     key: a.key,
-    seen: merge(a.seen, b.seen),
+    seen,
+    deletion: [failed, other].find((one) => one.deletion && includes(one.seen, seen))?.deletion,
     depth: Math.min(a.depth, b.depth),
     failures: failed.failures,
     rereads: Math.max(a.rereads, b.rereads),

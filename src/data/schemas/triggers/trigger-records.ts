@@ -24,7 +24,7 @@ const stateSchema = z.object({
   triggers: z.record(z.string(), registrationSchema),
 });
 
-/** The members of a `Task`, in order. The last is null for Infinity, and means nothing in another term. */
+/** The members of a `Task`, in order. The due time is null for Infinity, and means nothing in another term. */
 const taskSchema = z.tuple([
   z.string(),
   z.string(),
@@ -33,6 +33,7 @@ const taskSchema = z.tuple([
   z.int(),
   z.boolean(),
   z.number().nullable(),
+  z.string().optional(),
 ]);
 
 const pageSchema = z.object({ term: z.int(), tasks: z.array(taskSchema) });
@@ -77,15 +78,16 @@ export type Head = z.output<typeof headSchema>;
 export type Coverage = z.output<typeof coverageSchema>;
 
 export function encodeTask(task: Task): StoredTask {
-  const { key, seen, depth, failures, rereads, isFailing, dueMs } = task;
+  const { key, seen, depth, failures, rereads, isFailing, dueMs, deletion } = task;
   const due = dueMs === Infinity ? null : Math.round(dueMs);
-  return [key, encodeVector(seen), depth, failures, rereads, isFailing, due];
+  const members = [key, encodeVector(seen), depth, failures, rereads, isFailing, due] as const;
+  return deletion ? [...members, deletion] : [...members];
 }
 
 export function decodeTask(stored: StoredTask): Task {
-  const [key, seen, depth, failures, rereads, isFailing, dueMs] = stored;
-  const counts = { depth, failures, rereads };
-  return { key, seen: decodeVector(seen), ...counts, isFailing, dueMs: dueMs ?? Infinity };
+  const [key, seen, depth, failures, rereads, isFailing, dueMs, deletion] = stored;
+  const attempts = { depth, failures, rereads, isFailing };
+  return { key, seen: decodeVector(seen), deletion, ...attempts, dueMs: dueMs ?? Infinity };
 }
 
 /** Returns the number of records in a backlog, and of those whose handler fails. */

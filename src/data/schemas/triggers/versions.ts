@@ -17,6 +17,8 @@ export interface Version {
   readonly id: string;
   /** Unlike `id`, it differs if a write that has lost its consensus round is proposed again. */
   readonly proposal: string;
+  /** The same as `id` if the record is deleted or has expired, and otherwise undefined. */
+  readonly deletion: string | undefined;
   /** The time of the newest write. */
   readonly writtenAtUs: number;
   /** The time of the last write, consensus round or expiry, in Unix ms. */
@@ -41,7 +43,9 @@ export function versionOf(cell: Cell, nowMs: number): Version | undefined {
   // A write that two gateways have run can have two values, which both count in a merge.
   const values = new Set(unreplacedVersions(cell).map(({ value }) => value));
   const id = hash('sha1', [...writes, ...values].sort().join('\n'), 'base64');
-  return { id, proposal: `${id} ${pastUs}`, writtenAtUs: newest.writtenAtUs, changedAtMs };
+  const deletion = versions.every((version) => isTombstone(version, nowMs)) ? id : undefined;
+  const { writtenAtUs } = newest;
+  return { id, proposal: `${id} ${pastUs}`, deletion, writtenAtUs, changedAtMs };
 }
 
 /** Returns true if the cell has these writes, or later ones that replace them. */
