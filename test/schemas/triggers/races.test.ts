@@ -34,8 +34,10 @@ function withUnknownWrite(change) {
   return { ...change, cell: { ...change.cell, context } };
 }
 
-const removePost = (site) =>
-  site.at().push('type Copy @model { id: ID! title: String count: Int }', { force: true });
+const onlyCopy = 'type Copy @model { id: ID! title: String count: Int }';
+const removePost = (site) => site.at().push(onlyCopy, { force: true });
+const renamePost = (site) =>
+  site.at().push(posts().replace('Post @model', 'Article @model @renamed(from: "Post")'));
 const restorePost = (site) =>
   site.at().push(posts().replace('Post @model', '$& @renamed(from: "Post")'), { force: true });
 
@@ -76,7 +78,7 @@ test('a write reaches the trigger although its model was absent when a term star
 test('a write reaches a trigger that is renamed with its model', () =>
   withTriggers({ Post: doNothing }, async (site) => {
     await site.settle(5_000);
-    await site.at().push(posts().replace('Post @model', 'Article @model @renamed(from: "Post")'));
+    await renamePost(site);
     await site.deploy({});
     await site.put('a', 'owed');
     await site.settle(8_000);
@@ -84,6 +86,60 @@ test('a write reaches a trigger that is renamed with its model', () =>
     await site.settle(15_000);
     expect(site.seen()).toEqual(['a=owed']);
   }));
+
+test('a renamed trigger gets a write to a model that no term has followed', () => {
+  const body = async (site) => {
+    await site.deploy({});
+    await site.at().push(posts());
+    await site.put('a', 'owed');
+    await renamePost(site);
+    await site.settle(8_000);
+    await site.deploy({ Article: doNothing });
+    await site.settle(15_000);
+    expect(site.seen()).toEqual(['a=owed']);
+  };
+  return withTriggers({ Post: doNothing }, body, { sdl: onlyCopy });
+});
+
+test('a trigger that was renamed long ago gets no old record of a further keyspace', () => {
+  const body = async (site) => {
+    await site.deploy({ Article: doNothing });
+    await site.settle(2 * minuteMs);
+    await site.at().push(posts());
+    await site.put('a', 'old');
+    await site.settle(13 * minuteMs);
+    await renamePost(site);
+    await site.put('b', 'new');
+    await site.settle(15_000);
+    expect(site.seen()).toEqual(['b=new']);
+  };
+  return withTriggers({ Post: doNothing }, body, { sdl: onlyCopy });
+});
+
+test.each([
+  ['does not end the wait after a failure', () => Promise.reject(new Error('down')), 4],
+  [
+    'does not prolong a loop',
+    ({ id }, { models }, { calls }) => models.Post.upsert(id, { count: calls.length }),
+    16,
+  ],
+])('a consensus round that writes nothing %s', (_, finish, count) => {
+  const Post = async (change, context, site) => {
+    if (site.calls.length > 50) return;
+    const options = {
+      idempotencyKey: `key-number-${context.attempt}`,
+      consistency: 'LINEARIZABLE',
+    };
+    await context.models.Post.create({ id: change.id }, options).catch(doNothing);
+    await finish(change, context, site);
+    await site.settle(300);
+  };
+  return withTriggers({ Post }, async (site) => {
+    await site.put('a', 'first');
+    await site.settle(10_000);
+    expect(site.calls).toHaveLength(count);
+  });
+});
 
 test('a slow successor that starts within a window of a log misses no later row', () =>
   withTriggers({ Post: doNothing }, async (site) => {

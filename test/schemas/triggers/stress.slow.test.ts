@@ -1,5 +1,8 @@
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
+import { Causes } from '../../../src/data/schemas/triggers/causes.ts';
 import { doNothing, hang, many, minuteMs, posts, withTriggers } from './support.ts';
+
+afterEach(() => jest.restoreAllMocks());
 
 test('a large backlog is stored in pages, which survive a takeover and are then removed', () => {
   const count = 1_700;
@@ -26,6 +29,39 @@ test('more records than fit in memory hang, and hold up no others', () => {
     await site.fill({ Post: many('good', 600, () => ({})) });
     await site.settle(minuteMs);
     expect(new Set(site.calls.map(({ id }) => id)).size).toBe(1_700);
+  });
+}, 120_000);
+
+test('records that fail within a second hold up no other', () => {
+  const Post = async ({ id }, _context, site) => {
+    if (id === 'good') return;
+    await site.settle(900);
+    throw new Error('down');
+  };
+  return withTriggers({ Post }, async (site) => {
+    await site.fill({ Post: many('bad', 900, () => ({})) });
+    await site.settle(40_000);
+    await site.put('good', 'fine');
+    await site.settle(1_000);
+    expect(site.seen()).toContain('good=fine');
+  });
+}, 120_000);
+
+test('stopped loops that were moved to a page leave the backlog after outside writes', () => {
+  const Post = ({ id, record: { title, count } }, { models }) =>
+    title === 'loop' && models.Post.upsert(id, { title, count: count + 1 });
+  // To save time, every write of a handler counts as the last of its loop.
+  const { depthOf } = Causes.prototype;
+  jest.spyOn(Causes.prototype, 'depthOf').mockImplementation(function (...args) {
+    return depthOf.apply(this, args) && 16;
+  });
+  return withTriggers({ Post }, async (site) => {
+    await site.fill({ Post: many('p', 1_050, () => ({ title: 'loop' })) });
+    await site.settle(6 * minuteMs);
+    expect([site.calls.length, await site.jobs()]).toMatchObject([1_050, [{ backlog: 1_050 }]]);
+    await site.fill({ Post: many('p', 1_050, () => ({ title: 'calm' })) });
+    await site.settle(6 * minuteMs);
+    expect([site.calls.length, await site.jobs()]).toEqual([2_100, []]);
   });
 }, 120_000);
 

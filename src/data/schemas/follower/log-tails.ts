@@ -16,11 +16,15 @@ export interface LogBatch {
   /** True if changes may have been missed: a log was trimmed or replaced, or a member has joined or left. */
   readonly hasGap: boolean;
   readonly hasMore: boolean;
-  /** True if every member's log was read to its end. */
-  readonly isComplete: boolean;
+  /** One for each member. Both flags are false if its log was not read. */
+  readonly logs: readonly {
+    readonly id: string;
+    readonly opensWindow: boolean;
+    readonly endsWindow: boolean;
+  }[];
 }
 
-interface TailPage extends Omit<LogBatch, 'positions' | 'isComplete'> {
+interface TailPage extends Omit<LogBatch, 'positions' | 'logs'> {
   readonly position: ChangePosition | undefined;
 }
 
@@ -43,9 +47,8 @@ export class LogTails {
       this.#cluster.members.map(async ({ id, state }) => {
         const page = state === 'DOWN' ? undefined : await this.#readPage(id, from[id], ranges);
         const unread = { changes: [], position: from[id], hasGap: false, hasMore: false };
-        // The last page of a window ends where the log ended when that window was opened.
-        const isComplete = page?.hasMore === false && !from[id]?.window;
-        return { id, ...unread, ...page, isComplete };
+        const opensWindow = page !== undefined && !from[id]?.window;
+        return { id, ...unread, ...page, opensWindow, endsWindow: page?.hasMore === false };
       }),
     );
     const departed = Object.keys(from).filter((id) => !pages.some((page) => page.id === id));
@@ -57,8 +60,10 @@ export class LogTails {
       ),
       hasGap: departed.length > 0 || pages.some(({ hasGap }) => hasGap),
       hasMore: pages.some(({ hasMore }) => hasMore),
-      isComplete:
-        this.#cluster.unconfigured.length === 0 && pages.every(({ isComplete }) => isComplete),
+      logs: [
+        ...pages,
+        ...this.#cluster.unconfigured.map((id) => ({ id, opensWindow: false, endsWindow: false })),
+      ],
     };
   }
 

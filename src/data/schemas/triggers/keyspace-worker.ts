@@ -26,10 +26,10 @@ export interface WorkerDeps extends RunDeps {
   readonly fail: (error: unknown) => void;
 }
 
-/** The most handlers that run concurrently for one keyspace. One that has taken `slowMs` no longer counts. */
+/** The most handlers that run concurrently for one keyspace, and again for its failing tasks. One that has taken `slowMs` no longer counts. */
 const maxConcurrent = 32;
 const slowMs = 1_000;
-/** The limits that slow handlers count toward too. Retries get half of the first, so they cannot keep new changes out. */
+/** The limits that slow handlers count toward too. Failing tasks get half of the first, so they cannot keep new changes out. */
 const maxRunning = { keyspace: 256, gateway: 2_048 };
 const scanRetryMs = 2_000;
 const maxDetailChars = 500;
@@ -44,8 +44,8 @@ export class KeyspaceWorker {
   readonly #key: string;
   #coverage: Coverage | undefined;
   #storedCoverage: Coverage | undefined;
-  /** The start of each call that is not slow yet, oldest first. */
-  readonly #startsMs = new Map<string, number>();
+  /** The start of each call that is not slow yet. */
+  readonly #startsMs = new Map<Task, number>();
   /** Halves whenever handlers conflict, because more of them would only conflict more. */
   #concurrency = maxConcurrent;
   #scanAtMs = -Infinity;
@@ -100,18 +100,15 @@ export class KeyspaceWorker {
     for (const { key: loggedKey, cell, expired } of changes) {
       const version = versionOf(cell, nowMs);
       if (!version || (version.changedAtMs < sinceMs && !expired)) continue;
-      const { shown, handled } = recent.get(recentKey(keyspace, loggedKey)) ?? {};
-      if (!expired && (shown === version.proposal || handled?.id === version.id)) continue;
+      const { shown, called } = recent.get(recentKey(keyspace, loggedKey)) ?? {};
+      if (!expired && (shown === version.proposal || called?.id === version.id)) continue;
       const key = detached(loggedKey);
-      recent.set(recentKey(keyspace, key), {
-        shown: version.proposal,
-        ...(handled && { handled }),
-      });
+      recent.set(recentKey(keyspace, key), { shown: version.proposal, called });
       const { writtenAtUs, deletion } = version;
       // A slow log repeats the earlier steps of a loop, which must not make it look shorter.
       const depth =
-        handled && writtenAtUs < handled.writtenAtUs
-          ? handled.depth + 1
+        called && writtenAtUs < called.writtenAtUs
+          ? called.depth + 1
           : causes.depthOf(keyspace.tenant, { keyspace: keyspace.name, key }, writtenAtUs);
       const seen = detachedVector(pastOf(cell));
       this.backlog.queue.add(newTask({ key, seen, deletion, depth }, dueMs));
@@ -124,7 +121,7 @@ export class KeyspaceWorker {
     this.#isScheduled = false;
     if (!this.#deps.isActive()) return;
     const nowMs = this.#deps.coordinator.clock.monotonicMs();
-    const tasks = this.#isReading ? [] : this.#take(nowMs);
+    const tasks = this.#isReading ? [] : [...this.#take(nowMs, false), ...this.#take(nowMs, true)];
     if (tasks.length > 0) this.#start(tasks).catch(this.#deps.fail);
     if (!this.#isPaging) this.#page(nowMs).catch(this.#deps.fail);
   };
@@ -145,19 +142,19 @@ export class KeyspaceWorker {
     for (const [abort, keyspace] of this.#deps.calls) if (storedName(keyspace) === name) abort();
   }
 
-  #take(nowMs: number): readonly Task[] {
-    for (const [key, startMs] of this.#startsMs) {
-      if (startMs > nowMs - slowMs) break;
-      this.#startsMs.delete(key);
-    }
+  #take(nowMs: number, isFailing: boolean): readonly Task[] {
+    let quick = 0;
+    for (const [task, startMs] of this.#startsMs)
+      if (startMs <= nowMs - slowMs) this.#startsMs.delete(task);
+      else if (task.isFailing === isFailing) quick += 1;
     const { queue } = this.backlog;
     const room = Math.min(
-      Math.floor(this.#concurrency) - this.#startsMs.size,
-      maxRunning.keyspace - queue.running,
+      Math.floor(this.#concurrency) - quick,
+      maxRunning.keyspace / (isFailing ? 2 : 1) - queue.running,
       // Other tenants' slow handlers cannot stop this keyspace.
       Math.max(maxRunning.gateway - this.#deps.calls.size, 1 - queue.running),
     );
-    return queue.take(room, { nowMs, retries: queue.running < maxRunning.keyspace / 2 });
+    return queue.take(room, { nowMs, isFailing });
   }
 
   async #start(tasks: readonly Task[]): Promise<void> {
@@ -171,18 +168,19 @@ export class KeyspaceWorker {
     );
     this.#isReading = false;
     const runs = tasks.map(async (task, at) => {
-      this.#startsMs.set(task.key, coordinator.clock.monotonicMs());
+      this.#startsMs.set(task, coordinator.clock.monotonicMs());
       this.#finish(task, await runTask(this.#deps, subject, task, results[at]));
     });
     this.#schedule();
     await Promise.all(runs);
   }
 
-  #finish({ key }: Task, { next, result }: Outcome): void {
+  #finish(task: Task, { next, result }: Outcome): void {
+    const { key } = task;
     const { coordinator, failures } = this.#deps;
     const { trigger, keyspace } = this.subject;
     const { backlog } = this;
-    this.#startsMs.delete(key);
+    this.#startsMs.delete(task);
     backlog.queue.finish(key, next);
     backlog.hasChanged = true;
     this.#schedule();

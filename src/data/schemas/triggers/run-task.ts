@@ -18,7 +18,13 @@ import { hasWrites, maxSkewMs, versionOf, type Version } from './versions.ts';
 export interface Recent {
   /** The `proposal` of the last version that a log or a read has shown. */
   readonly shown: string;
-  readonly handled?: Pick<Version, 'id' | 'writtenAtUs'> & { readonly depth: number };
+  readonly called: Called | undefined;
+}
+
+/** The version of the last call. Its task remains until a call succeeds, so it needs no other. */
+interface Called extends Pick<Version, 'id' | 'writtenAtUs'> {
+  readonly depth: number;
+  hasSucceeded: boolean;
 }
 
 export interface RunDeps {
@@ -107,13 +113,17 @@ export async function runTask(
   // A task that has waited for long may outlive the tombstone of its record.
   const version = versionOf(state.entry.cell, nowMs) ?? purgedVersion(subject, task);
   const result = await handle(deps, subject, task, { ...state, version });
-  const called = { ...task, deletion: version?.deletion ?? task.deletion };
-  if (typeof result === 'object') return { result, next: afterFailure(deps, called, result) };
+  const ran = withDeletion(task, version);
+  if (typeof result === 'object') return { result, next: afterFailure(deps, ran, result) };
   // A task that stays must not make a loop look shorter.
-  const done = { ...called, depth: task.depth + (result ? 1 : 0), failures: 0, isFailing: false };
+  const done = { ...ran, depth: task.depth + (result ? 1 : 0), failures: 0, isFailing: false };
   // A gateway whose clock is ahead may have logged this expiry already, and it is not logged twice.
   const atExpiry = expiresInMs <= maxSkewMs ? { ...done, dueMs: expiresMs } : undefined;
   return { next: complete ? atExpiry : reread(done), ...(result && { result }) };
+}
+
+function withDeletion(task: Task, version: Version | undefined): Task {
+  return version?.deletion ? { ...task, deletion: version.deletion } : task;
 }
 
 function firstExpiryMs({ live }: EntryResult['entry']): number {
@@ -138,18 +148,19 @@ async function handle(
 ): Promise<Outcome['result']> {
   const { recent } = deps;
   const name = recentKey(subject.keyspace, task.key);
-  const { handled } = recent.get(name) ?? {};
-  const isDue = version !== undefined && version.id !== handled?.id;
-  // This version must not count as shown, because it may be from an outside write that ends the loop.
-  if (isDue && task.depth >= maxDepth) return loopFailure;
-  recent.set(name, { shown: version?.proposal ?? '', ...(handled && { handled }) });
-  if (!isDue) return undefined;
-  const failure = await call(deps, subject, task, { ...read, version: version.id });
-  if (failure) return failure;
-  const { id, writtenAtUs } = version;
-  const { shown = version.proposal } = recent.get(name) ?? {};
-  recent.set(name, { shown, handled: { id, writtenAtUs, depth: task.depth } });
-  return 'OK';
+  const last = recent.get(name)?.called;
+  if (!version || (last?.hasSucceeded && last.id === version.id)) {
+    recent.set(name, { shown: version?.proposal ?? '', called: last });
+    return undefined;
+  }
+  const { id, proposal, writtenAtUs } = version;
+  // A later write may end the loop. It gets a task of its own, so it must not count as shown.
+  if (task.depth >= maxDepth) return writtenAtUs > latestUs(task.seen) ? undefined : loopFailure;
+  const called = { id, writtenAtUs, depth: task.depth, hasSucceeded: false };
+  recent.set(name, { shown: proposal, called });
+  const failure = await call(deps, subject, task, { ...read, version: id });
+  called.hasSucceeded = !failure;
+  return failure ?? 'OK';
 }
 
 function purgedVersion({ sinceMs }: Subject, { seen, deletion }: Task): Version | undefined {
@@ -215,12 +226,15 @@ function endedError(): StoreError {
 
 function afterFailure({ coordinator }: RunDeps, task: Task, failure: HandlerFailure): Task {
   if (failure === abortFailure) return task;
-  if (failure === loopFailure) return { ...task, isFailing: true, dueMs: Infinity };
+  const nowMs = coordinator.clock.monotonicMs();
+  // A task in a page does not learn of the write that ends its loop, so it must look again.
+  if (failure === loopFailure)
+    return { ...task, isFailing: true, dueMs: nowMs + failureBackoff.maxMs };
   const backoff = isConflict(failure) ? conflictBackoff : failureBackoff;
   return {
     ...task,
     failures: task.failures + 1,
     isFailing: backoffMs(backoff, task.failures) >= failureBackoff.initialMs,
-    dueMs: coordinator.clock.monotonicMs() + backoffMs(backoff, task.failures, coordinator.random),
+    dueMs: nowMs + backoffMs(backoff, task.failures, coordinator.random),
   };
 }

@@ -20,7 +20,7 @@ export interface Task {
   readonly rereads: number;
   /** Set if its failure is reported. A brief conflict is not. */
   readonly isFailing: boolean;
-  /** In monotonic time. Infinity if the task was stopped as part of a loop. */
+  /** In monotonic time. */
   readonly dueMs: number;
 }
 
@@ -81,13 +81,16 @@ export class TaskQueue {
     addTo(this.#waiting, task);
   }
 
-  /** Marks up to `count` due tasks as running. Without `retries`, it skips those that have failed. */
-  take(count: number, { nowMs, retries }: { nowMs: number; retries: boolean }): readonly Task[] {
+  /** Marks up to `count` due tasks as running. Either all of them are failing, or none is. */
+  take(
+    count: number,
+    { nowMs, isFailing }: { nowMs: number; isFailing: boolean },
+  ): readonly Task[] {
     const taken: Task[] = [];
     for (const task of this.#waiting.values()) {
       if (taken.length >= count) break;
-      if (task.dueMs > nowMs || this.#running.has(task.key)) continue;
-      if (task.failures > 0 && !retries) continue;
+      if (task.isFailing !== isFailing || task.dueMs > nowMs || this.#running.has(task.key))
+        continue;
       this.#waiting.delete(task.key);
       this.#running.set(task.key, task);
       taken.push(task);
@@ -103,7 +106,7 @@ export class TaskQueue {
 
   /** Removes the page of tasks that are due last. Either all of them are failing, or none is. */
   evict(): readonly Task[] {
-    const byDueTime = this.#overflowing()?.sort((a, b) => compare(a.dueMs, b.dueMs)) ?? [];
+    const byDueTime = this.#overflowing()?.sort((a, b) => a.dueMs - b.dueMs) ?? [];
     const evicted = byDueTime.slice(-pageTasks);
     for (const { key } of evicted) this.#waiting.delete(key);
     return evicted;
@@ -127,9 +130,4 @@ export class TaskQueue {
 function addTo(tasks: Map<string, Task>, task: Task): void {
   const known = tasks.get(task.key);
   tasks.set(task.key, known ? combine(known, task) : task);
-}
-
-/** A difference would be NaN for two infinite times. */
-function compare(a: number, b: number): number {
-  return Number(a > b) - Number(a < b);
 }

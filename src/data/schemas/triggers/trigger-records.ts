@@ -14,6 +14,8 @@ const registrationSchema = z.object({
   sinceMs: z.number(),
   /** Changes whenever the logs may not have shown all changes. */
   generation: z.string(),
+  /** Set until `sinceMs` first advances. */
+  isNew: z.boolean().optional(),
 });
 
 const stateSchema = z.object({
@@ -24,7 +26,7 @@ const stateSchema = z.object({
   triggers: z.record(z.string(), registrationSchema),
 });
 
-/** The members of a `Task`, in order. The due time is null for Infinity, and means nothing in another term. */
+/** The members of a `Task`, in order. The due time means nothing in another term. */
 const taskSchema = z.tuple([
   z.string(),
   z.string(),
@@ -32,7 +34,7 @@ const taskSchema = z.tuple([
   z.int(),
   z.int(),
   z.boolean(),
-  z.number().nullable(),
+  z.number().catch(0),
   z.string().optional(),
 ]);
 
@@ -79,15 +81,14 @@ export type Coverage = z.output<typeof coverageSchema>;
 
 export function encodeTask(task: Task): StoredTask {
   const { key, seen, depth, failures, rereads, isFailing, dueMs, deletion } = task;
-  const due = dueMs === Infinity ? null : Math.round(dueMs);
+  const due = Math.round(dueMs);
   const members = [key, encodeVector(seen), depth, failures, rereads, isFailing, due] as const;
   return deletion ? [...members, deletion] : [...members];
 }
 
 export function decodeTask(stored: StoredTask): Task {
   const [key, seen, depth, failures, rereads, isFailing, dueMs, deletion] = stored;
-  const attempts = { depth, failures, rereads, isFailing };
-  return { key, seen: decodeVector(seen), deletion, ...attempts, dueMs: dueMs ?? Infinity };
+  return { key, seen: decodeVector(seen), deletion, depth, failures, rereads, isFailing, dueMs };
 }
 
 /** Returns the number of records in a backlog, and of those whose handler fails. */
@@ -180,7 +181,7 @@ export class TriggerRecords {
 
   /** Makes the triggers that are new to the cluster apply to the writes from `sinceMs` on. */
   async register(names: readonly string[], sinceMs: number): Promise<void> {
-    const registration = { sinceMs, generation: this.#random.hex(6) };
+    const registration = { sinceMs, generation: this.#random.hex(6), isNew: true };
     await this.#state.change(stateKey, (before = initialState) => {
       const added = names.filter((name) => !Object.hasOwn(before.triggers, name));
       if (added.length === 0) return undefined;

@@ -11,12 +11,12 @@ import type { LogBatch, Positions } from '../follower/log-tails.ts';
 import type { SchemaLookup } from '../pushes/schema-directory.ts';
 import { headRecords } from '../pushes/schema-records.ts';
 import { Backlog } from './backlog.ts';
+import { CatchUp, type Moment } from './catch-up.ts';
 import { Causes } from './causes.ts';
 import { KeyspaceWorker, type WorkerDeps } from './keyspace-worker.ts';
 import type { Recent, RunDeps } from './run-task.ts';
-import { targetsOf } from './targets.ts';
+import { targetsOf, type NamedTarget } from './targets.ts';
 import { TermFence } from './term-fence.ts';
-import type { Target } from './trigger-api.ts';
 import { checkTerm } from './trigger-records.ts';
 import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
 
@@ -42,6 +42,8 @@ export class TriggerTerm implements Term {
   readonly #deps: TermDeps & WorkerDeps;
   /** Those that this gateway has. */
   readonly #triggers: Map<string, Registration>;
+  /** All triggers of the cluster, as they were when the term started. */
+  readonly #registered: TriggerState['triggers'];
   /** By `storedName`. */
   readonly #workers = new Map<string, KeyspaceWorker>();
   readonly #busy = new Set<KeyspaceWorker>();
@@ -49,9 +51,8 @@ export class TriggerTerm implements Term {
   #coverages = new Map<string, Coverage>();
   #heads = new Map<string, { readonly storageName: string }>();
   #ranges: readonly KeyRange[] = [];
-  /** A moment before a read that reached the end of every log. */
-  #readUpTo: { readonly nowMs: number; readonly monotonicMs: number } | undefined;
-  #lastRead: { readonly nowMs: number; readonly monotonicMs: number } | undefined;
+  readonly #catchUp = new CatchUp();
+  #readUpTo: Moment | undefined;
   #loop: Loop | undefined;
   #failure: { readonly error: unknown } | undefined;
   #isActive = true;
@@ -82,6 +83,7 @@ export class TriggerTerm implements Term {
     const fence = new TermFence(coordinator.clock, records, state);
     const limiter = () => new Limiter({ maxRunning: maxConcurrentIo, maxQueued: Infinity });
     this.start = positions;
+    this.#registered = triggers;
     this.#triggers = new Map(
       Object.entries(triggers).filter(([name]) => handlers.names.includes(name)),
     );
@@ -111,11 +113,11 @@ export class TriggerTerm implements Term {
 
   ranges(): readonly KeyRange[] {
     const { clock } = this.#deps.coordinator;
-    this.#lastRead = { nowMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
+    this.#catchUp.beforeRead({ nowMs: clock.nowMs(), monotonicMs: clock.monotonicMs() });
     return this.#ranges;
   }
 
-  async consume({ changes, hasGap, isComplete }: LogBatch): Promise<void> {
+  async consume({ changes, hasGap, logs }: LogBatch): Promise<void> {
     this.#checkNotFailed();
     if (hasGap) {
       const generation = this.#deps.coordinator.random.hex(6);
@@ -136,7 +138,8 @@ export class TriggerTerm implements Term {
       worker.advance();
       await worker.backlog.spill();
     });
-    if (isComplete) this.#readUpTo ??= this.#lastRead;
+    const readUpTo = this.#catchUp.afterRead(logs);
+    this.#readUpTo ??= readUpTo;
   }
 
   async save(positions: Positions): Promise<void> {
@@ -207,7 +210,7 @@ export class TriggerTerm implements Term {
     for (const [name, one] of this.#triggers) {
       if (scanning.some(({ subject }) => subject.trigger === name)) continue;
       const sinceMs = Math.max(this.#sinceMs(name), readUpTo.nowMs - loggingDelayMs);
-      this.#triggers.set(name, { ...one, sinceMs });
+      this.#triggers.set(name, { generation: one.generation, sinceMs });
     }
   }
 
@@ -274,13 +277,14 @@ export class TriggerTerm implements Term {
     this.#ranges = [directoryRange, schemaRange, ...own];
   }
 
-  async #follow(keyspace: Keyspace, target: Target | undefined): Promise<void> {
+  async #follow(keyspace: Keyspace, target: NamedTarget | undefined): Promise<void> {
     if (!target) return;
     const { records, term, coordinator } = this.#deps;
     const key = keyOf(keyspace);
     const subject = { ...target, keyspace, sinceMs: () => this.#sinceMs(target.trigger) };
     const existing = this.#workers.get(storedName(keyspace));
-    const worker = existing ?? new KeyspaceWorker(this.#deps, subject, this.#coverages.get(key));
+    const coverage = this.#coverages.get(key) ?? this.#inheritedCoverage(target);
+    const worker = existing ?? new KeyspaceWorker(this.#deps, subject, coverage);
     const head = this.#heads.delete(key) ? await records.heads.claim(key, term) : undefined;
     if (head) worker.backlog.resume(head, coordinator.clock.monotonicMs());
     this.#coverages.delete(key);
@@ -293,6 +297,13 @@ export class TriggerTerm implements Term {
     }
     this.#workers.set(storedName(keyspace), worker);
     if (!worker.isIdle) this.#busy.add(worker);
+  }
+
+  /** A new trigger makes the calls that were owed under its model's other names, even if no term has followed those. */
+  #inheritedCoverage({ trigger, names }: NamedTarget): Coverage | undefined {
+    if (!this.#triggers.get(trigger)?.isNew) return undefined;
+    const times = names.flatMap((name) => this.#registered[name]?.sinceMs ?? []);
+    return { term: this.#deps.term, id: '', sinceMs: Math.min(...times) };
   }
 
   /** Keeps the backlog, in case the model or its trigger comes back. */
