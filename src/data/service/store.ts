@@ -103,6 +103,8 @@ export interface Call extends OperationScope {
   readonly options: ConsistencyOptions;
   /** Set by the access layer. Without it, a write's references are not checked. */
   readonly checkReferences?: CheckReferences | undefined;
+  /** Called with each write ID that the request's versions can have, before any replica gets them. */
+  readonly onWriteId?: ((writeId: string) => void) | undefined;
 }
 
 export interface JoinOptions {

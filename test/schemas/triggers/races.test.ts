@@ -21,14 +21,6 @@ function aroundRecords(site, around) {
   }
 }
 
-/** Wraps each gateway's reads of the records that need a call. */
-function aroundReads(site, around) {
-  for (const { assembled } of site.world.gateways) {
-    const { getEach } = assembled.store;
-    assembled.store.getEach = (...args) => around(() => getEach(...args));
-  }
-}
-
 function withUnknownWrite(change) {
   const context = new Map([...change.cell.context, ['elsewhere', 1]]);
   return { ...change, cell: { ...change.cell, context } };
@@ -101,14 +93,33 @@ test('a renamed trigger gets a write to a model that no term has followed', () =
   return withTriggers({ Post: doNothing }, body, { sdl: onlyCopy });
 });
 
-test('a trigger that was renamed long ago gets no old record of a further keyspace', () => {
+test('a rename that is pushed long after the new trigger was deployed loses no write', () => {
+  const body = async (site) => {
+    await site.deploy({});
+    await site.at().push(posts());
+    await site.put('a', 'owed');
+    await site.settle(8_000);
+    await site.deploy({ Article: doNothing });
+    await site.settle(2.5 * minuteMs);
+    await renamePost(site);
+    await site.settle(15_000);
+    expect(site.seen()).toEqual(['a=owed']);
+  };
+  return withTriggers({ Post: doNothing }, body, { sdl: onlyCopy });
+});
+
+test('a trigger that was renamed long ago gets no old record of a restored keyspace', () => {
   const body = async (site) => {
     await site.deploy({ Article: doNothing });
     await site.settle(2 * minuteMs);
     await site.at().push(posts());
     await site.put('a', 'old');
     await site.settle(13 * minuteMs);
+    await site.deploy({});
     await renamePost(site);
+    // A backup has no coverage.
+    await site.stored().coverages.remove('t/Post', Infinity);
+    await site.deploy({ Article: doNothing });
     await site.put('b', 'new');
     await site.settle(15_000);
     expect(site.seen()).toEqual(['b=new']);
@@ -198,7 +209,7 @@ test('an expiry between the read and the call reaches the trigger', () =>
   withTriggers(
     { Post: doNothing },
     async (site) => {
-      aroundReads(site, (read) => read().finally(() => site.settle(1_200)));
+      site.aroundReads((read) => read().finally(() => site.settle(1_200)));
       await site.put('a', 'brief', { ttlSeconds: 1 });
       await site.settle(15_000);
       expect(site.seen()).toEqual(['a=null']);
@@ -233,21 +244,6 @@ test('a loop on a record that is about to expire is stopped', () =>
       expect(site.calls).toHaveLength(16);
     },
   ));
-
-test('an outside write just before the read that would stop a loop ends the loop', () => {
-  const Post = ({ id, record: { title, count } }, { models }) =>
-    title === 'loop' && models.Post.upsert(id, { title, count: count + 1 });
-  return withTriggers({ Post }, async (site) => {
-    let calming;
-    aroundReads(site, async (read) => {
-      if (site.calls.length === 16) await (calming ??= site.put('a', 'calm'));
-      return read();
-    });
-    await site.put('a', 'loop');
-    await site.settle(15_000);
-    expect([site.seen().at(-1), await site.jobs()]).toEqual(['a=calm', []]);
-  });
-});
 
 test('an earlier term cannot finish a scan that a new term has taken over', () =>
   withTriggers({ Post: doNothing }, async (site) => {

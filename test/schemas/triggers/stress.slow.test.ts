@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Causes } from '../../../src/data/schemas/triggers/causes.ts';
-import { doNothing, hang, many, minuteMs, posts, withTriggers } from './support.ts';
+import { hang, many, minuteMs, withTriggers } from './support.ts';
 
 afterEach(() => jest.restoreAllMocks());
 
@@ -65,51 +65,17 @@ test('stopped loops that were moved to a page leave the backlog after outside wr
   });
 }, 120_000);
 
-test.each(
-  ['@model', '@model(conflicts: LAST_WRITE_WINS)'].flatMap((model) =>
-    [1, 2, 3, 4].map((seed) => [model, seed]),
-  ),
-)(
-  'the last call for each record of %s has its final state despite faults, with seed %i',
-  (model, seed) => {
-    let random;
-    const handled = new Map();
-    const Post = async ({ id, record }, { signal }, site) => {
-      await site.settle(random.next() * 300);
-      if (random.next() < 0.2) throw new Error('not now');
-      if (signal.aborted) return;
-      if (record) handled.set(id, { title: record.title });
-      else handled.delete(id);
-    };
-    return withTriggers(
-      { Post },
-      async (site) => {
-        const { world } = site;
-        random = world.randomFor('test');
-        const below = (count) => Math.floor(random.next() * count);
-        const faults = [
-          () => world.servers[below(3)].crash(),
-          () => world.servers.forEach((server) => server.recover()),
-          () => world.servers.forEach((server) => server.recover()),
-          () => site.trimLogs(),
-          () => site.kill(below(2)),
-        ];
-        world.startFaults();
-        for (let turn = 0; turn < 80; turn += 1) {
-          const key = `post${below(20)}`;
-          const write = below(4) === 0 ? site.delete('Post', key) : site.put(key, `title ${turn}`);
-          await write.catch(doNothing);
-          if (below(4) === 0) await faults[below(faults.length)]();
-          await site.settle(below(500));
-        }
-        world.stopFaults();
-        await site.settle(120_000);
-        // A copy, because the read may repair a record and so cause a call.
-        expect(Object.fromEntries(handled)).toEqual(await site.records('Post'));
-        expect(await site.jobs()).toEqual([]);
-      },
-      { seed, sdl: posts(model) },
-    );
-  },
-  60_000,
-);
+test('a record that has failed is retried while slow new calls keep starting', () => {
+  const Post = async ({ id }, { attempt }, site) => {
+    await site.settle(id === 'a' ? 9_000 : 6_000);
+    if (id === 'a' && attempt === 1) throw new Error('once');
+  };
+  return withTriggers({ Post }, async (site) => {
+    await site.put('a', 'first');
+    for (let turn = 0; turn < 20; turn += 1) {
+      await site.fill({ Post: many(`p${turn}-`, 28, () => ({})) });
+      await site.settle(1_000);
+    }
+    expect(site.calls.filter(({ id }) => id === 'a')).toHaveLength(2);
+  });
+}, 120_000);

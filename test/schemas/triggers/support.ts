@@ -69,6 +69,14 @@ class TriggerSite extends Site {
     return this.at().store.put({ tenant: 't' }, { ...request, ...options }, {});
   }
 
+  /** Wraps each gateway's reads of the records that need a call. */
+  aroundReads(around) {
+    for (const { assembled } of this.world.gateways) {
+      const { getEach } = assembled.store;
+      assembled.store.getEach = (...args) => around(() => getEach(...args));
+    }
+  }
+
   /** Returns each call as `id=title`, or as `id=null` without a record. */
   seen() {
     return this.calls.map(({ id, record }) => `${id}=${record && record.title}`);

@@ -94,7 +94,7 @@ function contextOf(services: Services, call: TriggerCall): TriggerContext {
 function storeOf(services: Services, call: TriggerCall): QuorateStore {
   const principal = tenantPrincipal(call.entry.keyspace.tenant);
   const write: Store['write'] = (own, request) =>
-    call.write(request, () => services.store.write(own, request));
+    call.write((onWriteId) => services.store.write({ ...own, onWriteId }, request));
   const request = createRequestContext(
     { ...services, store: toStore({ ...services.store, write }) },
     {

@@ -1,71 +1,53 @@
 import { LRUCache } from 'lru-cache';
-import type { Deps } from '../../../replication/coordinator/deps.ts';
-import type { KeyRef, WriteRequest } from '../../service/store.ts';
+import { isTombstone, visibleVersions, type Cell } from '../../../replication/causality/cell.ts';
+import type { VersionVector } from '../../../replication/causality/version-vector.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { hasWrites } from './versions.ts';
 
 /** A handler does not run for a change that this many handlers in a row have caused. */
 export const maxDepth = 16;
 
-/** The time during which a handler was writing a key. */
-interface Window {
-  readonly fromUs: number;
-  toUs: number;
-  readonly depth: number;
+/** What is known of a record: these writes, and the expiries up to this time in Unix ms. */
+export interface Known {
+  readonly past: VersionVector;
+  readonly atMs: number;
 }
 
-const maxWindowsPerKey = 16;
+export const nothingKnown: Known = { past: new Map(), atMs: -Infinity };
 
-/**
- * Remembers the recent writes of handlers, to find loops. All handlers run on one gateway, whose clock also dates their
- * writes. A version thus counts as a handler's if its time lies within one of that handler's writes of its key.
- */
+/** Remembers the IDs of the handlers' recent writes, to find loops. All handlers run on one gateway. */
 export class Causes {
-  readonly #clock: Deps['hybridClock'];
-  readonly #windows = new LRUCache<string, readonly Window[]>({
+  readonly #depths = new LRUCache<string, number>({
     maxSize: 4_000_000,
-    sizeCalculation: (windows, name) => 100 + name.length + 60 * windows.length,
+    sizeCalculation: (_depth, name) => 100 + name.length,
   });
 
-  constructor(clock: Deps['hybridClock']) {
-    this.#clock = clock;
+  remember({ tenant }: Keyspace, writeId: string, depth: number): void {
+    this.#depths.set(`${tenant}/${writeId}`, depth);
   }
 
-  /** Runs a handler's write. The changes that it makes get `depth`. */
-  async track<Result>(
-    { tenant, depth }: { readonly tenant: string; readonly depth: number },
-    request: WriteRequest,
-    write: () => Promise<Result>,
-  ): Promise<Result> {
-    const window = { fromUs: this.#clock.tick(), toUs: Infinity, depth };
-    for (const ref of keysOf(request)) {
-      const name = nameOf(tenant, ref);
-      const earlier = this.#windows.get(name) ?? [];
-      this.#windows.set(name, [...earlier.slice(1 - maxWindowsPerKey), window]);
-    }
-    try {
-      return await write();
-    } finally {
-      window.toUs = Math.max(this.#clock.tick(), this.#clock.latestStampUs);
-    }
+  /**
+   * Returns the lowest depth among the cell's changes that are not known, or undefined if it has none. The depth is 0
+   * unless a handler has written the change.
+   */
+  depthOf(keyspace: Keyspace, cell: Cell, known: Known, nowMs: number): number | undefined {
+    const depths = visibleVersions(cell).flatMap((version) => {
+      const { dot, writeId, expiresAtMs = -Infinity } = version;
+      if (expiresAtMs > known.atMs && isTombstone(version, nowMs)) return 0;
+      if (hasWrites(keyspace, known.past, new Map([[dot.actor, dot.counter]]))) return [];
+      return this.#depths.get(`${keyspace.tenant}/${writeId}`) ?? 0;
+    });
+    return depths.length > 0 ? Math.min(...depths) : undefined;
   }
 
-  /** Returns 0 unless a handler wrote the version. */
-  depthOf(tenant: string, ref: KeyRef, writtenAtUs: number): number {
-    if (this.#windows.size === 0) return 0;
-    const windows = this.#windows.get(nameOf(tenant, ref));
-    // A stamp of last-write-wins can be rounded down by one.
-    const isAround = ({ fromUs, toUs }: Window) => fromUs <= writtenAtUs + 1 && writtenAtUs <= toUs;
-    return windows?.findLast(isAround)?.depth ?? 0;
+  /** A slow log repeats the steps of a loop from before the last call, which must not make it look shorter. */
+  depthInLog(
+    keyspace: Keyspace,
+    cell: Cell,
+    lastCall: (Known & { readonly depth: number }) | undefined,
+    nowMs: number,
+  ): number {
+    const depth = this.depthOf(keyspace, cell, lastCall ?? nothingKnown, nowMs);
+    return depth ?? (lastCall ? lastCall.depth + 1 : 0);
   }
-}
-
-function nameOf(tenant: string, { keyspace, key }: KeyRef): string {
-  return `${tenant}/${keyspace}/${key}`;
-}
-
-function keysOf(request: WriteRequest): readonly KeyRef[] {
-  if (request.kind === 'transact') return request.writes;
-  const { keyspace } = request;
-  if (request.kind === 'putMany') return request.items.map(({ key }) => ({ keyspace, key }));
-  if (request.kind === 'deleteMany') return request.keys.map((key) => ({ keyspace, key }));
-  return request.kind === 'deleteRange' ? [] : [request];
 }

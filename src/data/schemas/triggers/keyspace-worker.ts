@@ -29,7 +29,7 @@ export interface WorkerDeps extends RunDeps {
 /** The most handlers that run concurrently for one keyspace, and again for its failing tasks. One that has taken `slowMs` no longer counts. */
 const maxConcurrent = 32;
 const slowMs = 1_000;
-/** The limits that slow handlers count toward too. Failing tasks get half of the first, so they cannot keep new changes out. */
+/** The limits that slow handlers count toward too. Failing tasks start first, but get at most half of a keyspace's calls. */
 const maxRunning = { keyspace: 256, gateway: 2_048 };
 const scanRetryMs = 2_000;
 const maxDetailChars = 500;
@@ -104,12 +104,8 @@ export class KeyspaceWorker {
       if (!expired && (shown === version.proposal || called?.id === version.id)) continue;
       const key = detached(loggedKey);
       recent.set(recentKey(keyspace, key), { shown: version.proposal, called });
-      const { writtenAtUs, deletion } = version;
-      // A slow log repeats the earlier steps of a loop, which must not make it look shorter.
-      const depth =
-        called && writtenAtUs < called.writtenAtUs
-          ? called.depth + 1
-          : causes.depthOf(keyspace.tenant, { keyspace: keyspace.name, key }, writtenAtUs);
+      const { deletion } = version;
+      const depth = causes.depthInLog(keyspace, cell, called, nowMs);
       const seen = detachedVector(pastOf(cell));
       this.backlog.queue.add(newTask({ key, seen, deletion, depth }, dueMs));
       this.backlog.hasChanged = true;
@@ -121,7 +117,7 @@ export class KeyspaceWorker {
     this.#isScheduled = false;
     if (!this.#deps.isActive()) return;
     const nowMs = this.#deps.coordinator.clock.monotonicMs();
-    const tasks = this.#isReading ? [] : [...this.#take(nowMs, false), ...this.#take(nowMs, true)];
+    const tasks = this.#isReading ? [] : [...this.#take(nowMs, true), ...this.#take(nowMs, false)];
     if (tasks.length > 0) this.#start(tasks).catch(this.#deps.fail);
     if (!this.#isPaging) this.#page(nowMs).catch(this.#deps.fail);
   };
@@ -148,11 +144,13 @@ export class KeyspaceWorker {
       if (startMs <= nowMs - slowMs) this.#startsMs.delete(task);
       else if (task.isFailing === isFailing) quick += 1;
     const { queue } = this.backlog;
+    const own = queue.countRunning(isFailing);
     const room = Math.min(
       Math.floor(this.#concurrency) - quick,
-      maxRunning.keyspace / (isFailing ? 2 : 1) - queue.running,
+      maxRunning.keyspace - queue.running,
+      isFailing ? maxRunning.keyspace / 2 - own : Infinity,
       // Other tenants' slow handlers cannot stop this keyspace.
-      Math.max(maxRunning.gateway - this.#deps.calls.size, 1 - queue.running),
+      Math.max(maxRunning.gateway - this.#deps.calls.size, 1 - own),
     );
     return queue.take(room, { nowMs, isFailing });
   }

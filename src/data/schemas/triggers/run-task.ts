@@ -2,13 +2,15 @@
 import type { LRUCache } from 'lru-cache';
 import { StoreError, unlessUnexpected } from '../../../base/errors.ts';
 import { backoffMs } from '../../../base/runtime/backoff.ts';
-import { latestUs } from '../../../replication/causality/cell.ts';
+import { latestUs, pastOf, type Cell } from '../../../replication/causality/cell.ts';
+import { merge } from '../../../replication/causality/version-vector.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import { detachedVector } from '../../service/cache/sizes.ts';
 import type { EntryResult, Store } from '../../service/store.ts';
 import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
-import { maxDepth, type Causes } from './causes.ts';
+import { maxDepth, nothingKnown, type Causes, type Known } from './causes.ts';
 import type { Task } from './task-queue.ts';
 import type { TermFence } from './term-fence.ts';
 import type { HandlerFailure, Handlers, Target } from './trigger-api.ts';
@@ -22,7 +24,7 @@ export interface Recent {
 }
 
 /** The version of the last call. Its task remains until a call succeeds, so it needs no other. */
-interface Called extends Pick<Version, 'id' | 'writtenAtUs'> {
+interface Called extends Pick<Version, 'id'>, Known {
   readonly depth: number;
   hasSucceeded: boolean;
 }
@@ -100,7 +102,7 @@ export async function runTask(
     const dueMs = clock.monotonicMs() + backoffMs(rereadBackoff, task.rereads, random);
     return { ...done, rereads: task.rereads + 1, dueMs };
   };
-  const isBehind = read !== undefined && !hasWrites(keyspace, read.entry.cell, task.seen);
+  const isBehind = read !== undefined && !hasWrites(keyspace, pastOf(read.entry.cell), task.seen);
   // The write is usually still on its way to the other replicas.
   if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
   const complete = isBehind ? await readFromAll(deps, keyspace, task.key) : read;
@@ -112,11 +114,14 @@ export async function runTask(
   const expiresMs = clock.monotonicMs() + expiresInMs;
   // A task that has waited for long may outlive the tombstone of its record.
   const version = versionOf(state.entry.cell, nowMs) ?? purgedVersion(subject, task);
-  const result = await handle(deps, subject, task, { ...state, version });
-  const ran = withDeletion(task, version);
+  const ran = {
+    ...withDeletion(task, version),
+    depth: depthOf(deps, keyspace, task, state.entry.cell),
+  };
+  const result = await handle(deps, subject, ran, { ...state, version });
   if (typeof result === 'object') return { result, next: afterFailure(deps, ran, result) };
   // A task that stays must not make a loop look shorter.
-  const done = { ...ran, depth: task.depth + (result ? 1 : 0), failures: 0, isFailing: false };
+  const done = { ...ran, depth: ran.depth + (result ? 1 : 0), failures: 0, isFailing: false };
   // A gateway whose clock is ahead may have logged this expiry already, and it is not logged twice.
   const atExpiry = expiresInMs <= maxSkewMs ? { ...done, dueMs: expiresMs } : undefined;
   return { next: complete ? atExpiry : reread(done), ...(result && { result }) };
@@ -124,6 +129,15 @@ export async function runTask(
 
 function withDeletion(task: Task, version: Version | undefined): Task {
   return version?.deletion ? { ...task, deletion: version.deletion } : task;
+}
+
+/** The read may show a change that ends a loop, before any log does. */
+function depthOf(deps: RunDeps, keyspace: Keyspace, task: Task, cell: Cell): number {
+  if (task.depth === 0 || cell.siblings.length === 0) return 0;
+  const { past, atMs } = deps.recent.get(recentKey(keyspace, task.key))?.called ?? nothingKnown;
+  const known = { past: merge(past, task.seen), atMs };
+  const depth = deps.causes.depthOf(keyspace, cell, known, deps.coordinator.clock.nowMs());
+  return Math.min(task.depth, depth ?? Infinity);
 }
 
 function firstExpiryMs({ live }: EntryResult['entry']): number {
@@ -153,10 +167,10 @@ async function handle(
     recent.set(name, { shown: version?.proposal ?? '', called: last });
     return undefined;
   }
-  const { id, proposal, writtenAtUs } = version;
-  // A later write may end the loop. It gets a task of its own, so it must not count as shown.
-  if (task.depth >= maxDepth) return writtenAtUs > latestUs(task.seen) ? undefined : loopFailure;
-  const called = { id, writtenAtUs, depth: task.depth, hasSucceeded: false };
+  if (task.depth >= maxDepth) return loopFailure;
+  const { id, proposal } = version;
+  const [past, atMs] = [detachedVector(pastOf(read.entry.cell)), deps.coordinator.clock.nowMs()];
+  const called = { id, past, atMs, depth: task.depth, hasSucceeded: false };
   recent.set(name, { shown: proposal, called });
   const failure = await call(deps, subject, task, { ...read, version: id });
   called.hasSucceeded = !failure;
@@ -168,7 +182,7 @@ function purgedVersion({ sinceMs }: Subject, { seen, deletion }: Task): Version 
   const changedAtMs = writtenAtUs / 1_000;
   const isOld = changedAtMs < sinceMs();
   const id = deletion ?? `purged ${writtenAtUs}`;
-  return isOld ? { id, proposal: id, deletion: id, writtenAtUs, changedAtMs } : undefined;
+  return isOld ? { id, proposal: id, deletion: id, changedAtMs } : undefined;
 }
 
 function failureOf(code: string, message: string): HandlerFailure {
@@ -202,16 +216,16 @@ function call(
   const abort = (): void => end(abortFailure);
   const cancel = coordinator.clock.after(handlerTimeoutMs, () => end(timeoutFailure));
   calls.set(abort, keyspace);
-  const cause = { tenant: keyspace.tenant, depth: depth + 1 };
+  const remember = (writeId: string): void => causes.remember(keyspace, writeId, depth + 1);
   void handlers
     .run({
       ...{ ...read, trigger, model, attempt: failures + 1 },
       signal: () =>
         calls.has(abort) ? (controller ??= new AbortController()).signal : AbortSignal.abort(),
-      write(request, send) {
+      write(send) {
         // After a freeze, the handler may resume before the timer that would abort it.
         if (!fence.isOpen) abort();
-        return calls.has(abort) ? causes.track(cause, request, send) : Promise.reject(endedError());
+        return calls.has(abort) ? send(remember) : Promise.reject(endedError());
       },
     })
     .then(end);

@@ -70,6 +70,13 @@ export class TaskQueue {
     return this.#overflowing() !== undefined;
   }
 
+  /** Counts the running tasks that are failing, or else the others. */
+  countRunning(isFailing: boolean): number {
+    let count = 0;
+    for (const task of this.#running.values()) if (task.isFailing === isFailing) count += 1;
+    return count;
+  }
+
   /** Returns one task for each key, including those that are running. */
   all(): readonly Task[] {
     const all = new Map(this.#waiting);

@@ -1,6 +1,6 @@
 /** The contract between the gateway that follows the logs and the operator's handlers. */
 import type { Model } from '../../models/model.ts';
-import type { EntryResult, WriteRequest } from '../../service/store.ts';
+import type { Call, EntryResult } from '../../service/store.ts';
 
 /** A keyspace whose model has a trigger. */
 export interface Target {
@@ -18,7 +18,9 @@ export interface TriggerCall extends Target, EntryResult {
   /** Returns a signal that aborts when the call has ended, has timed out, or another gateway may repeat it. */
   readonly signal: () => AbortSignal;
   /** Every write of the handler must go through this. It rejects once `signal` is aborted. */
-  readonly write: <Result>(request: WriteRequest, send: () => Promise<Result>) => Promise<Result>;
+  readonly write: <Result>(
+    send: (onWriteId: Call['onWriteId']) => Promise<Result>,
+  ) => Promise<Result>;
 }
 
 /** A failure of a handler. `summary` is safe to show to the tenant, and `message` only to an operator. */

@@ -89,11 +89,11 @@ export class TriggerTerm implements Term {
     );
     this.#deps = {
       ...{ ...deps, term, fence, reads: limiter(), pages: limiter(), calls: new Map() },
-      causes: new Causes(coordinator.hybridClock),
+      causes: new Causes(),
       failures: new FailureLog(coordinator),
       recent: new LRUCache<string, Recent>({
-        maxSize: 12_000_000,
-        sizeCalculation: (_recent, name) => 300 + name.length,
+        maxSize: 16_000_000,
+        sizeCalculation: (_recent, name) => 500 + name.length,
       }),
       isActive: () => this.#isActive && fence.isOpen,
       owedSinceMs: (coverage) => {
@@ -253,9 +253,11 @@ export class TriggerTerm implements Term {
     const workers = Map.groupBy(this.#workers.values(), ({ subject }) => subject.keyspace.tenant);
     const stored = Map.groupBy([...this.#heads.keys(), ...this.#coverages.keys()], tenantOf);
     await forEachLimited(tenants, maxConcurrentIo, async (tenant) => {
-      const targets = targetsOf((await schemas.reload(tenant))?.compiled, handlers.names);
+      const schema = (await schemas.reload(tenant))?.compiled;
+      const targets = targetsOf(schema, handlers.names);
       const keyspaces = listed?.(tenant) ?? (await directory.list(tenant));
-      const followed = keyspaces.filter((one) => !one.isBeingRestored && targets.has(one.name));
+      const usable = keyspaces.filter(({ isBeingRestored }) => !isBeingRestored);
+      const followed = usable.filter(({ name }) => targets.has(name));
       const isFollowed = ({ subject }: KeyspaceWorker) =>
         followed.some(({ storageName }) => storageName === subject.keyspace.storageName);
       const unfollowed = (workers.get(tenant) ?? []).filter((worker) => !isFollowed(worker));
@@ -267,9 +269,21 @@ export class TriggerTerm implements Term {
         const coverage = this.#coverages.get(key);
         if (coverage?.id && !followedKeys.has(key)) await this.#uncover(key, coverage);
       }
-      for (const keyspace of followed) await this.#follow(keyspace, targets.get(keyspace.name));
+      const registered = targetsOf(schema, Object.keys(this.#registered));
+      for (const keyspace of usable) {
+        const [own, other] = [targets.get(keyspace.name), registered.get(keyspace.name)];
+        if (own) await this.#follow(keyspace, own);
+        else if (other) await this.#noteOwedCalls(keyOf(keyspace), other);
+      }
     });
     this.#updateRanges();
+  }
+
+  /** This gateway lacks the keyspace's trigger. That may come back under another name, which must know what is owed. */
+  async #noteOwedCalls(key: string, target: NamedTarget): Promise<void> {
+    if (this.#coverages.has(key)) return;
+    const own = { term: this.#deps.term, id: '', trigger: target.trigger };
+    await this.#uncover(key, this.#inheritedCoverage(target) ?? own);
   }
 
   #updateRanges(): void {
@@ -277,8 +291,7 @@ export class TriggerTerm implements Term {
     this.#ranges = [directoryRange, schemaRange, ...own];
   }
 
-  async #follow(keyspace: Keyspace, target: NamedTarget | undefined): Promise<void> {
-    if (!target) return;
+  async #follow(keyspace: Keyspace, target: NamedTarget): Promise<void> {
     const { records, term, coordinator } = this.#deps;
     const key = keyOf(keyspace);
     const subject = { ...target, keyspace, sinceMs: () => this.#sinceMs(target.trigger) };
@@ -301,7 +314,7 @@ export class TriggerTerm implements Term {
 
   /** A new trigger makes the calls that were owed under its model's other names, even if no term has followed those. */
   #inheritedCoverage({ trigger, names }: NamedTarget): Coverage | undefined {
-    if (!this.#triggers.get(trigger)?.isNew) return undefined;
+    if (!(this.#triggers.get(trigger) ?? this.#registered[trigger])?.isNew) return undefined;
     const times = names.flatMap((name) => this.#registered[name]?.sinceMs ?? []);
     return { term: this.#deps.term, id: '', sinceMs: Math.min(...times) };
   }

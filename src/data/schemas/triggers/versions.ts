@@ -19,8 +19,6 @@ export interface Version {
   readonly proposal: string;
   /** The same as `id` if the record is deleted or has expired, and otherwise undefined. */
   readonly deletion: string | undefined;
-  /** The time of the newest write. */
-  readonly writtenAtUs: number;
   /** The time of the last write, consensus round or expiry, in Unix ms. */
   readonly changedAtMs: number;
 }
@@ -31,8 +29,7 @@ export const maxSkewMs = 5_000;
 /** Returns undefined if the key has never been written. */
 export function versionOf(cell: Cell, nowMs: number): Version | undefined {
   const versions = visibleVersions(cell);
-  const [newest] = versions;
-  if (!newest) return undefined;
+  if (versions.length === 0) return undefined;
   const pastUs = latestUs(pastOf(cell));
   let changedAtMs = pastUs / 1_000;
   const writes = versions.map((version) => {
@@ -44,12 +41,14 @@ export function versionOf(cell: Cell, nowMs: number): Version | undefined {
   const values = new Set(unreplacedVersions(cell).map(({ value }) => value));
   const id = hash('sha1', [...writes, ...values].sort().join('\n'), 'base64');
   const deletion = versions.every((version) => isTombstone(version, nowMs)) ? id : undefined;
-  const { writtenAtUs } = newest;
-  return { id, proposal: `${id} ${pastUs}`, deletion, writtenAtUs, changedAtMs };
+  return { id, proposal: `${id} ${pastUs}`, deletion, changedAtMs };
 }
 
-/** Returns true if the cell has these writes, or later ones that replace them. */
-export function hasWrites({ conflicts }: Keyspace, cell: Cell, seen: VersionVector): boolean {
-  const past = pastOf(cell);
+/** Returns true if `past` has these writes, or later ones that replace them. */
+export function hasWrites(
+  { conflicts }: Keyspace,
+  past: VersionVector,
+  seen: VersionVector,
+): boolean {
   return policies[conflicts].isLww ? latestUs(past) >= latestUs(seen) : includes(past, seen);
 }

@@ -65,7 +65,7 @@ export class RequestLifecycle {
   }
 
   async start(call: Call, name: string, start: RequestStart): Promise<RequestScope> {
-    const { caller, options, checkReferences } = call;
+    const { caller, options, checkReferences, onWriteId } = call;
     const { path, keys = [], isLookup, finishesIntents } = start;
     const { directory, timeouts, coordinator } = this.#deps;
     if (call.isAbandoned?.()) throw abandonedError();
@@ -99,7 +99,16 @@ export class RequestLifecycle {
     const { session, tracking } = opened instanceof Promise ? await opened : opened;
     const { resolved, isListed, isUnlistedOnQuorum } = tracking;
     coordinator.hybridClock.observe(session.stampUs);
-    return { caller, checkReferences, keyspace, resolved, session, isListed, isUnlistedOnQuorum };
+    return {
+      caller,
+      checkReferences,
+      onWriteId,
+      keyspace,
+      resolved,
+      session,
+      isListed,
+      isUnlistedOnQuorum,
+    };
   }
 
   /** Plans how the request's keys are tracked, and makes room for them in the token. */

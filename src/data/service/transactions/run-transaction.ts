@@ -17,6 +17,7 @@ import {
 } from '../../../replication/transactions/record.ts';
 import type { Lock } from '../../../replication/transactions/operations.ts';
 import type { RequestTimes } from '../request/request-plan.ts';
+import type { Call } from '../store.ts';
 import { Attempt } from './attempt.ts';
 import { lockedError } from './clear-intent.ts';
 import { evaluateUnlocked, prepareWaves, readCommitted, type Dependents } from './prepare.ts';
@@ -26,7 +27,7 @@ import { commitError, unreadableResultError } from './transaction-errors.ts';
 import { newTransactionId } from './transaction-id.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
-export interface TransactionRequest {
+export interface TransactionRequest extends Pick<Call, 'onWriteId'> {
   /** At least one, each with a different key. */
   readonly participants: readonly Participant[];
   readonly dependents?: Dependents | undefined;
@@ -134,7 +135,7 @@ class Transaction {
 
   #nextLock(): Lock {
     const { clock, hybridClock, gatewayId, random } = this.#deps.coordinator;
-    const { plan, writeId } = this.#request;
+    const { plan, writeId, onWriteId } = this.#request;
     const nowUs = hybridClock.tick();
     const attemptUs = Math.max(nowUs, this.#decidedUpToUs + 1);
     // Only a tick is unique on this gateway. Two requests with one idempotency key must not share an attempt.
@@ -146,6 +147,7 @@ class Transaction {
       startedUs: this.#startedUs,
       deadlineMs: Math.ceil(clock.nowMs() + plan.deadlineMs - clock.monotonicMs()),
     };
+    onWriteId?.(this.#writeIdOf(intent));
     return { intent, writeId: writeId === undefined ? this.#writeIdOf(intent) : undefined };
   }
 

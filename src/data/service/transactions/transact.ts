@@ -79,7 +79,13 @@ async function runOnSeveralKeys(
           id: transactionIdFor(scope.caller.tenant, idempotencyKey),
           fingerprint: fingerprintOf(keys, steps),
         };
-  const request = { ...withClaims(coordinator.unique, steps), plan: scope.resolved.plan, retry };
+  const { resolved, onWriteId } = scope;
+  const request = {
+    ...withClaims(coordinator.unique, steps),
+    plan: resolved.plan,
+    retry,
+    onWriteId,
+  };
   return runTransaction(intents, request).catch((error: unknown) => {
     throw withAdvice(error, coordinator.hybridClock.tick());
   });

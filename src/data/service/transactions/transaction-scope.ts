@@ -49,6 +49,7 @@ export async function startTransactionScope(
   const scopeOf = (keyspace: Keyspace): RequestScope => ({
     ...started,
     checkReferences: call.checkReferences,
+    onWriteId: call.onWriteId,
     keyspace,
     resolved: resolveLevel(keyspace, options, { path, times, region: deps.coordinator.region }),
   });

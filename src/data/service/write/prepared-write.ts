@@ -180,9 +180,7 @@ export function prepareWrite(
   const isDeletion = value === null && !edits;
   const readsFirst = replacesCurrent(keyspace, { args, value, edits });
   const change: Change = {
-    writeId: retry
-      ? writeIdOf(retry)
-      : newWriteId(startedUs, coordinator.random.uuid()) + (args.record?.writeIdSuffix ?? ''),
+    writeId: assignWriteId(coordinator, scope, { retry, startedUs, record: args.record }),
     value,
     seen: policies[keyspace.conflicts].isLww
       ? withSessionFloor(seen, session, { keyspace, key })
@@ -221,6 +219,22 @@ export function prepareWrite(
     readCurrent: async () =>
       (await reader.read({ keyspace, key }, { plan, ...readBeforeWrite(scope, key) })).entry.cell,
   };
+}
+
+function assignWriteId(
+  { random }: Deps,
+  { onWriteId }: RequestScope,
+  {
+    retry,
+    startedUs,
+    record,
+  }: { retry: Retryable | undefined; startedUs: number; record: WriteOptions['record'] },
+): string {
+  const writeId = retry
+    ? writeIdOf(retry)
+    : newWriteId(startedUs, random.uuid()) + (record?.writeIdSuffix ?? '');
+  onWriteId?.(writeId);
+  return writeId;
 }
 
 /** Checks a plain value now, unless a round has yet to complete it. */
