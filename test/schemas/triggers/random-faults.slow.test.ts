@@ -97,7 +97,8 @@ async function endLoops(site, isLww) {
   }
 }
 
-const seeds = [1, 2, 3, 4, 5, 6, 7, 8, 16, 32];
+/** With seed 212, the record of a stopped loop expires. */
+const seeds = [1, 2, 3, 4, 5, 6, 7, 8, 212];
 
 test.each(seeds)(
   'the last call for each record has its final state, with seed %i',
