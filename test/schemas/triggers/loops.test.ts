@@ -1,5 +1,8 @@
-import { describe, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { LogTails } from '../../../src/data/schemas/follower/log-tails.ts';
 import { minuteMs, posts, withTriggers } from './support.ts';
+
+afterEach(() => jest.restoreAllMocks());
 
 const [merged, lww, strict] = [
   '@model',
@@ -25,6 +28,41 @@ function inTransaction(names) {
   return (id, input, { models, idempotencyKey }) =>
     models.transaction((tx) => names.map((name) => tx[name].upsert(id, input)), { idempotencyKey });
 }
+
+/** Shows each row of the logs once after each of these delays. */
+function delayLogs(site, delaysMs) {
+  const { read } = LogTails.prototype;
+  const { clock } = site.at().assembled.deps;
+  let held = [];
+  jest.spyOn(LogTails.prototype, 'read').mockImplementation(async function (...args) {
+    const batch = await read.apply(this, args);
+    const nowMs = clock.monotonicMs();
+    held.push(...delaysMs.map((delayMs) => ({ ...batch, atMs: nowMs + delayMs })));
+    const due = held.filter(({ atMs }) => atMs <= nowMs);
+    held = held.filter(({ atMs }) => atMs > nowMs);
+    return { ...batch, changes: due.flatMap(({ changes }) => changes) };
+  });
+}
+
+test('many outside writes are not a loop, although late logs show each after its call', () => {
+  const Post = async ({ id, record: { title, count } }, { models }, site) => {
+    if (title === `number ${count}`) return;
+    await site.settle(200);
+    await models.Post.update(id, { title: `number ${count}` });
+  };
+  return withTriggers({ Post }, async (site) => {
+    delayLogs(site, [300]);
+    await site.fill({ Post: { a: { count: 0 } } });
+    for (let count = 1; count <= 60; count += 1) {
+      await site.settle(100);
+      const changes = [{ kind: 'set', path: '/count', value: `${count}` }];
+      await site.at().store.update({ tenant: 't' }, { keyspace: 'Post', key: 'a', changes }, {});
+    }
+    await site.settle();
+    expect(site.seen().at(-1)).toBe('a=number 60');
+    expect((await site.series()).join()).not.toContain('LOOP');
+  });
+});
 
 test.each([
   ['at ONE', merged, upsert({ consistency: 'ONE' })],
@@ -70,6 +108,18 @@ describe.each([merged, lww])('a loop on %s', (model) => {
       { sdl, retireEveryMs },
     ),
   );
+
+  test('is stopped although slow logs repeat its earlier steps', () =>
+    withTriggers(
+      { Post: loop },
+      async (site) => {
+        delayLogs(site, [0, 300, 5_000]);
+        await site.put('a', 'loop');
+        await site.settle(15_000);
+        expect(site.calls).toHaveLength(16);
+      },
+      { sdl },
+    ));
 
   test('ends with a write from a gateway whose clock is behind', () =>
     withTriggers(

@@ -79,3 +79,25 @@ test('a record that has failed is retried while slow new calls keep starting', (
     expect(site.calls.filter(({ id }) => id === 'a')).toHaveLength(2);
   });
 }, 120_000);
+
+test('hanging calls of many models stay within the limit of the cluster', () => {
+  const names = Array.from({ length: 20 }, (_, at) => `Model${at}`);
+  const forEachModel = (value) => Object.fromEntries(names.map((name) => [name, value]));
+  let [running, most] = [0, 0];
+  const handler = (_change, { signal }) => {
+    running += 1;
+    most = Math.max(most, running);
+    signal.addEventListener('abort', () => (running -= 1));
+    return hang();
+  };
+  const body = async (site) => {
+    await site.deploy({});
+    await site.fill(forEachModel(many('p', 130, () => ({}))));
+    await site.deploy(forEachModel(handler));
+    await site.settle(48_000);
+    expect(most).toBeGreaterThanOrEqual(2_048);
+    expect(most).toBeLessThanOrEqual(2_048 + 2 * names.length);
+  };
+  const sdl = names.map((name) => `type ${name} @model { id: ID! title: String }`).join('\n');
+  return withTriggers(forEachModel(handler), body, { sdl });
+}, 120_000);

@@ -1,6 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import { isTombstone, visibleVersions, type Cell } from '../../../replication/causality/cell.ts';
-import type { VersionVector } from '../../../replication/causality/version-vector.ts';
+import { emptyVector, type VersionVector } from '../../../replication/causality/version-vector.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { hasWrites } from './versions.ts';
 
@@ -11,9 +11,11 @@ export const maxDepth = 16;
 export interface Known {
   readonly past: VersionVector;
   readonly atMs: number;
+  /** If set, anybody else's write is known only if this has it too. A handler's write may have hidden it from a read. */
+  readonly counted?: VersionVector;
 }
 
-export const nothingKnown: Known = { past: new Map(), atMs: -Infinity };
+export const nothingKnown: Known = { past: emptyVector, atMs: -Infinity };
 
 /** Remembers the IDs of the handlers' recent writes, to find loops. All handlers run on one gateway. */
 export class Causes {
@@ -31,23 +33,15 @@ export class Causes {
    * unless a handler has written the change.
    */
   depthOf(keyspace: Keyspace, cell: Cell, known: Known, nowMs: number): number | undefined {
+    const { past, counted = past, atMs } = known;
     const depths = visibleVersions(cell).flatMap((version) => {
       const { dot, writeId, expiresAtMs = -Infinity } = version;
-      if (expiresAtMs > known.atMs && isTombstone(version, nowMs)) return 0;
-      if (hasWrites(keyspace, known.past, new Map([[dot.actor, dot.counter]]))) return [];
-      return this.#depths.get(`${keyspace.tenant}/${writeId}`) ?? 0;
+      if (expiresAtMs > atMs && isTombstone(version, nowMs)) return 0;
+      const write = new Map([[dot.actor, dot.counter]]);
+      const depth = this.#depths.get(`${keyspace.tenant}/${writeId}`);
+      if (!hasWrites(keyspace, past, write)) return depth ?? 0;
+      return depth === undefined && !hasWrites(keyspace, counted, write) ? 0 : [];
     });
     return depths.length > 0 ? Math.min(...depths) : undefined;
-  }
-
-  /** A slow log repeats the steps of a loop from before the last call, which must not make it look shorter. */
-  depthInLog(
-    keyspace: Keyspace,
-    cell: Cell,
-    lastCall: (Known & { readonly depth: number }) | undefined,
-    nowMs: number,
-  ): number {
-    const depth = this.depthOf(keyspace, cell, lastCall ?? nothingKnown, nowMs);
-    return depth ?? (lastCall ? lastCall.depth + 1 : 0);
   }
 }

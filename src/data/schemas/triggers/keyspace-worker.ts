@@ -1,13 +1,15 @@
 import { detached } from '../../../base/runtime/detached.ts';
 import type { FailureLog } from '../../../base/runtime/failure-log.ts';
 import type { Limiter } from '../../../base/runtime/limiter.ts';
-import { pastOf } from '../../../replication/causality/cell.ts';
+import { pastOf, type Cell } from '../../../replication/causality/cell.ts';
+import { merge } from '../../../replication/causality/version-vector.ts';
 import type { Change } from '../../../replication/replica/change-source.ts';
 import { detachedVector } from '../../service/cache/sizes.ts';
 import { keyOf, storedName } from '../follower/log-follower.ts';
 import { Backlog } from './backlog.ts';
-import { isConflict, readRecords, recentKey, runTask } from './run-task.ts';
-import type { Outcome, RunDeps, Subject } from './run-task.ts';
+import { nothingKnown } from './causes.ts';
+import { isConflict, noHistory, readRecords, recentKey, runTask } from './run-task.ts';
+import type { Outcome, Recent, RunDeps, Subject } from './run-task.ts';
 import { scanPage, startOfScan } from './scan.ts';
 import { newTask, type Task } from './task-queue.ts';
 import type { Coverage, TriggerRecords } from './trigger-records.ts';
@@ -19,6 +21,8 @@ export interface WorkerDeps extends RunDeps {
   /** These bound the reads of records, and the pages that are loaded or scanned, for all keyspaces together. */
   readonly reads: Limiter;
   readonly pages: Limiter;
+  /** The tasks of all keyspaces that are being read or called. */
+  readonly running: Set<Task>;
   readonly failures: FailureLog;
   /** Returns the time from which a keyspace with this coverage may still be owed calls. */
   readonly owedSinceMs: (coverage: Coverage | undefined) => number | undefined;
@@ -93,20 +97,24 @@ export class KeyspaceWorker {
 
   /** Adds a task for each change that is new. Call `backlog.spill` afterwards. */
   observe(changes: readonly Pick<Change, 'key' | 'cell' | 'expired'>[]): void {
-    const { coordinator, recent, causes } = this.#deps;
+    const { coordinator, recent } = this.#deps;
     const { keyspace } = this.subject;
     const [nowMs, dueMs] = [coordinator.clock.nowMs(), coordinator.clock.monotonicMs()];
     const sinceMs = Math.min(this.subject.sinceMs(), this.#coverage?.sinceMs ?? Infinity);
     for (const { key: loggedKey, cell, expired } of changes) {
       const version = versionOf(cell, nowMs);
       if (!version || (version.changedAtMs < sinceMs && !expired)) continue;
-      const { shown, called } = recent.get(recentKey(keyspace, loggedKey)) ?? {};
+      const { shown, called, counted } = recent.get(recentKey(keyspace, loggedKey)) ?? noHistory;
       if (!expired && (shown === version.proposal || called?.id === version.id)) continue;
-      const key = detached(loggedKey);
-      recent.set(recentKey(keyspace, key), { shown: version.proposal, called });
-      const { deletion } = version;
-      const depth = causes.depthInLog(keyspace, cell, called, nowMs);
-      const seen = detachedVector(pastOf(cell));
+      const [key, seen] = [detached(loggedKey), detachedVector(pastOf(cell))];
+      const depth = this.#depthOf(cell, { called, counted }, nowMs);
+      const { proposal, deletion } = version;
+      const history = {
+        shown: proposal,
+        called,
+        counted: depth === 0 ? merge(counted, seen) : counted,
+      };
+      recent.set(recentKey(keyspace, key), history);
       this.backlog.queue.add(newTask({ key, seen, deletion, depth }, dueMs));
       this.backlog.hasChanged = true;
     }
@@ -138,21 +146,36 @@ export class KeyspaceWorker {
     for (const [abort, keyspace] of this.#deps.calls) if (storedName(keyspace) === name) abort();
   }
 
+  #depthOf(cell: Cell, { called, counted }: Omit<Recent, 'shown'>, nowMs: number): number {
+    const { past, atMs } = called ?? nothingKnown;
+    const depth = this.#deps.causes.depthOf(
+      this.subject.keyspace,
+      cell,
+      { past, atMs, counted },
+      nowMs,
+    );
+    // A slow log repeats the earlier steps of a loop, which must not make it look shorter.
+    return depth ?? (called ? called.depth + 1 : 0);
+  }
+
   #take(nowMs: number, isFailing: boolean): readonly Task[] {
     let quick = 0;
     for (const [task, startMs] of this.#startsMs)
       if (startMs <= nowMs - slowMs) this.#startsMs.delete(task);
       else if (task.isFailing === isFailing) quick += 1;
     const { queue } = this.backlog;
+    const { running } = this.#deps;
     const own = queue.countRunning(isFailing);
     const room = Math.min(
       Math.floor(this.#concurrency) - quick,
       maxRunning.keyspace - queue.running,
       isFailing ? maxRunning.keyspace / 2 - own : Infinity,
       // Other tenants' slow handlers cannot stop this keyspace.
-      Math.max(maxRunning.gateway - this.#deps.calls.size, 1 - own),
+      Math.max(maxRunning.gateway - running.size, 1 - own),
     );
-    return queue.take(room, { nowMs, isFailing });
+    const tasks = queue.take(room, { nowMs, isFailing });
+    for (const task of tasks) running.add(task);
+    return tasks;
   }
 
   async #start(tasks: readonly Task[]): Promise<void> {
@@ -175,10 +198,11 @@ export class KeyspaceWorker {
 
   #finish(task: Task, { next, result }: Outcome): void {
     const { key } = task;
-    const { coordinator, failures } = this.#deps;
+    const { coordinator, failures, running } = this.#deps;
     const { trigger, keyspace } = this.subject;
     const { backlog } = this;
     this.#startsMs.delete(task);
+    running.delete(task);
     backlog.queue.finish(key, next);
     backlog.hasChanged = true;
     this.#schedule();

@@ -3,7 +3,11 @@ import type { LRUCache } from 'lru-cache';
 import { StoreError, unlessUnexpected } from '../../../base/errors.ts';
 import { backoffMs } from '../../../base/runtime/backoff.ts';
 import { latestUs, pastOf, type Cell } from '../../../replication/causality/cell.ts';
-import { merge } from '../../../replication/causality/version-vector.ts';
+import {
+  emptyVector,
+  merge,
+  type VersionVector,
+} from '../../../replication/causality/version-vector.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
@@ -21,7 +25,11 @@ export interface Recent {
   /** The `proposal` of the last version that a log or a read has shown. */
   readonly shown: string;
   readonly called: Called | undefined;
+  /** The writes of the states that a log has shown with depth 0. */
+  readonly counted: VersionVector;
 }
+
+export const noHistory: Recent = { shown: '', called: undefined, counted: emptyVector };
 
 /** The version of the last call. Its task remains until a call succeeds, so it needs no other. */
 interface Called extends Pick<Version, 'id'>, Known {
@@ -162,16 +170,16 @@ async function handle(
 ): Promise<Outcome['result']> {
   const { recent } = deps;
   const name = recentKey(subject.keyspace, task.key);
-  const last = recent.get(name)?.called;
+  const { called: last, counted } = recent.get(name) ?? noHistory;
   if (!version || (last?.hasSucceeded && last.id === version.id)) {
-    recent.set(name, { shown: version?.proposal ?? '', called: last });
+    recent.set(name, { shown: version?.proposal ?? '', called: last, counted });
     return undefined;
   }
   if (task.depth >= maxDepth) return loopFailure;
   const { id, proposal } = version;
   const [past, atMs] = [detachedVector(pastOf(read.entry.cell)), deps.coordinator.clock.nowMs()];
   const called = { id, past, atMs, depth: task.depth, hasSucceeded: false };
-  recent.set(name, { shown: proposal, called });
+  recent.set(name, { shown: proposal, called, counted });
   const failure = await call(deps, subject, task, { ...read, version: id });
   called.hasSucceeded = !failure;
   return failure ?? 'OK';

@@ -89,6 +89,7 @@ export class TriggerTerm implements Term {
     );
     this.#deps = {
       ...{ ...deps, term, fence, reads: limiter(), pages: limiter(), calls: new Map() },
+      running: new Set(),
       causes: new Causes(),
       failures: new FailureLog(coordinator),
       recent: new LRUCache<string, Recent>({
