@@ -67,6 +67,36 @@ test('a write reaches the trigger although its model was absent when a term star
     expect(site.seen()).toEqual(['a=owed']);
   }));
 
+async function dropOldName(site) {
+  await renamePost(site);
+  await site.at().push(posts().replace('Post @model', 'Article @model'), { force: true });
+}
+
+test.each([
+  ['is removed while no trigger runs', {}, removePost, restorePost, 'Post'],
+  ['is removed while its trigger runs', { Post: doNothing }, removePost, restorePost, 'Post'],
+  ['loses its old name while no trigger runs', {}, dropOldName, doNothing, 'Article'],
+  ['loses its old name while another runs', { Copy: doNothing }, dropOldName, doNothing, 'Article'],
+])('a deletion outlives its grace period if its model %s', (_, between, before, after, name) => {
+  const body = async (site) => {
+    await site.put('a', 'first');
+    await site.settle(5_000);
+    await site.deploy({});
+    await site.delete('Post', 'a');
+    await before(site);
+    await site.deploy(between);
+    await site.settle(13 * minuteMs);
+    expect(await site.reap('Post')).toEqual({ collected: 0, kept: 1 });
+    site.trimLogs();
+    await after(site);
+    await site.deploy({ [name]: doNothing });
+    await site.settle(13 * minuteMs);
+    expect(site.seen()).toEqual(['a=first', 'a=null']);
+    expect(await site.reap('Post')).toEqual({ collected: 1, kept: 0 });
+  };
+  return withTriggers({ Post: doNothing }, body, { tombstoneGraceMs: 1_000 });
+});
+
 test('a write reaches a trigger that is renamed with its model', () =>
   withTriggers({ Post: doNothing }, async (site) => {
     await site.settle(5_000);

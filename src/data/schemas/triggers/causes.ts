@@ -7,7 +7,7 @@ import { hasWrites } from './versions.ts';
 /** A handler does not run for a change that this many handlers in a row have caused. */
 export const maxDepth = 16;
 
-/** What is known of a record: these writes, and the expiries up to this time in Unix ms. */
+/** The changes of a record that are already known: the writes in `past`, and the expiries up to `atMs`, in Unix ms. */
 export interface Known {
   readonly past: VersionVector;
   readonly atMs: number;

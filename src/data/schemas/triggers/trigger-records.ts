@@ -79,6 +79,14 @@ export type Head = z.output<typeof headSchema>;
 /** Says whether a keyspace has been scanned for the changes that the logs did not show. */
 export type Coverage = z.output<typeof coverageSchema>;
 
+/** Returns the time from which a keyspace with this coverage may still be owed calls. */
+export function owedSinceMs(
+  coverage: Coverage | undefined,
+  triggers: TriggerState['triggers'],
+): number | undefined {
+  return coverage?.sinceMs ?? triggers[coverage?.trigger ?? '']?.sinceMs;
+}
+
 export function encodeTask(task: Task): StoredTask {
   const { key, seen, depth, failures, rereads, isFailing, dueMs, deletion } = task;
   const due = Math.round(dueMs);

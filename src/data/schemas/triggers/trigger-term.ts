@@ -17,7 +17,7 @@ import { KeyspaceWorker, type WorkerDeps } from './keyspace-worker.ts';
 import type { Recent, RunDeps } from './run-task.ts';
 import { targetsOf, type NamedTarget } from './targets.ts';
 import { TermFence } from './term-fence.ts';
-import { checkTerm } from './trigger-records.ts';
+import { checkTerm, owedSinceMs } from './trigger-records.ts';
 import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
 
 export interface TermDeps extends Pick<RunDeps, 'coordinator' | 'cluster' | 'store' | 'handlers'> {
@@ -97,10 +97,8 @@ export class TriggerTerm implements Term {
         sizeCalculation: (_recent, name) => 500 + name.length,
       }),
       isActive: () => this.#isActive && fence.isOpen,
-      owedSinceMs: (coverage) => {
-        const { trigger = '', sinceMs } = coverage ?? {};
-        return sinceMs ?? (this.#triggers.get(trigger) ?? triggers[trigger])?.sinceMs;
-      },
+      owedSinceMs: (coverage) =>
+        owedSinceMs(coverage, { ...triggers, ...Object.fromEntries(this.#triggers) }),
       fail: (error) => {
         this.#failure ??= { error };
         this.end();
@@ -334,9 +332,9 @@ export class TriggerTerm implements Term {
 
   /** The positions will pass the keyspace's changes, so it needs a scan if it is followed again. */
   async #uncover(key: string, coverage: Coverage | undefined): Promise<void> {
-    const { records, term, owedSinceMs } = this.#deps;
+    const { records, term } = this.#deps;
     // Removing the record would let an earlier term write it again.
-    const none = { term, id: '', sinceMs: owedSinceMs(coverage) };
+    const none = { term, id: '', sinceMs: this.#deps.owedSinceMs(coverage) };
     await records.coverages.write(key, none);
     this.#coverages.set(key, none);
   }
