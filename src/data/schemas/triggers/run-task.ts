@@ -15,6 +15,7 @@ import { detachedVector } from '../../service/cache/sizes.ts';
 import type { EntryResult, Store } from '../../service/store.ts';
 import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
 import { maxDepth, nothingKnown, type Causes, type Known } from './causes.ts';
+import { nextTurnMs, retryOf } from './retries.ts';
 import type { Task } from './task-queue.ts';
 import type { TermFence } from './term-fence.ts';
 import type { HandlerFailure, Handlers, Target } from './trigger-api.ts';
@@ -67,9 +68,6 @@ export interface Outcome {
 }
 
 export const handlerTimeoutMs = 30_000;
-const failureBackoff = { initialMs: 1_000, maxMs: 300_000 };
-/** Handlers that write a shared record on a condition fail routinely, and soon succeed. */
-const conflictBackoff = { ...failureBackoff, initialMs: 25 };
 const rereadBackoff = { initialMs: 25, maxMs: 10_000 };
 
 export function recentKey({ tenant, storageName }: Keyspace, key: string): string {
@@ -251,12 +249,6 @@ function afterFailure({ coordinator }: RunDeps, task: Task, failure: HandlerFail
   const nowMs = coordinator.clock.monotonicMs();
   // A task in a page does not learn of the write that ends its loop, so it must look again.
   if (failure === loopFailure)
-    return { ...task, isFailing: true, dueMs: nowMs + failureBackoff.maxMs };
-  const backoff = isConflict(failure) ? conflictBackoff : failureBackoff;
-  return {
-    ...task,
-    failures: task.failures + 1,
-    isFailing: backoffMs(backoff, task.failures) >= failureBackoff.initialMs,
-    dueMs: nowMs + backoffMs(backoff, task.failures, coordinator.random),
-  };
+    return { ...task, isFailing: true, dueMs: nextTurnMs(task.key, nowMs) };
+  return retryOf(task, { isConflict: isConflict(failure), nowMs, random: coordinator.random });
 }
