@@ -750,7 +750,7 @@ export type DropIndexMutation = { readonly dropIndex: boolean };
 export type JobsQueryVariables = Exact<{ [key: string]: never; }>;
 
 
-export type JobsQuery = { readonly tenant: { readonly jobs: ReadonlyArray<{ readonly id: string, readonly keyspaces: ReadonlyArray<string>, readonly description: string, readonly progress: number | null, readonly processed: number | null, readonly backlog: number | null, readonly obstacle: string | null }> } };
+export type JobsQuery = { readonly tenant: { readonly jobs: ReadonlyArray<{ readonly id: string, readonly keyspaces: ReadonlyArray<string>, readonly description: string, readonly progress: number | null, readonly processed: number | null, readonly backlog: number | null, readonly isBacklogExact: boolean | null, readonly obstacle: string | null }> } };
 
 export type HistoryQueryVariables = Exact<{
   keyspace: string;
@@ -2069,6 +2069,7 @@ export const JobsDocument = new TypedDocumentString(`
       progress
       processed
       backlog
+      isBacklogExact
       obstacle
     }
   }

@@ -19,7 +19,8 @@ const columns: readonly Column<Job>[] = [
   {
     title: 'Backlog',
     isNumber: true,
-    cell: ({ backlog }) => (backlog === null ? '' : formatCount(backlog)),
+    cell: ({ backlog, isBacklogExact }) =>
+      backlog === null ? '' : `${isBacklogExact ? '' : 'Up to '}${formatCount(backlog)}`,
   },
   { title: 'Obstacle', cell: ({ obstacle }) => obstacle ?? 'None' },
 ];

@@ -1709,6 +1709,7 @@ export type _TenantJob = {
   readonly backlog?: Maybe<Scalars['Float']['output']>;
   readonly description: Scalars['String']['output'];
   readonly id: Scalars['String']['output'];
+  readonly isBacklogExact?: Maybe<Scalars['Boolean']['output']>;
   readonly keyspaces: ReadonlyArray<Scalars['String']['output']>;
   readonly kind: _TenantJobKind;
   readonly obstacle?: Maybe<Scalars['String']['output']>;
@@ -2926,6 +2927,7 @@ export type _TenantJobResolvers<ContextType = RequestContext, ParentType extends
   backlog?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   description?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   id?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  isBacklogExact?: Resolver<Maybe<ResolversTypes['Boolean']>, ParentType, ContextType>;
   keyspaces?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
   kind?: Resolver<ResolversTypes['_TenantJobKind'], ParentType, ContextType>;
   obstacle?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;

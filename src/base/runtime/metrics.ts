@@ -203,12 +203,12 @@ function jobMetrics({ counter, gauge }: Pick<Instruments, 'counter' | 'gauge'>) 
     ),
     triggerBacklog: gauge(
       'quorate_trigger_backlog',
-      'Records that wait for a trigger, on the gateway that runs the triggers',
+      'Entries in the backlogs of a trigger, on the gateway that runs the triggers',
       ['trigger'],
     ),
     triggerFailures: gauge(
       'quorate_trigger_failing_records',
-      'Records in that backlog for which the trigger has failed',
+      'Entries in those backlogs for which the trigger has failed',
       ['trigger'],
     ),
     jobAttempts: counter(

@@ -57,18 +57,21 @@ test('jobs prints amounts and obstacles, and --wait prints only what changes', a
   const text = /Build index Task\.byA {2}█+░+ 50% {2}12,000 keys\n {2}Stuck: Disk full\.\n$/;
   expect((await run('jobs')).out).toMatch(text);
   expect(JSON.parse((await run('jobs', '--json')).out)).toEqual({
-    jobs: [{ ...stuck, backlog: null }],
+    jobs: [{ ...stuck, backlog: null, isBacklogExact: null }],
   });
   const { code, out, err } = await run('jobs', '--wait');
   expect([code, out, err.split('\n').length]).toEqual([0, 'No jobs are running.\n', 4]);
   expect(err).toMatch(text);
 });
 
-test('jobs prints the backlog of a trigger', async () => {
+test.each([
+  [true, '1,200'],
+  [false, 'up to 1,200'],
+])('jobs prints the backlog of a trigger, exact: %s', async (isBacklogExact, size) => {
   const description = 'Run the trigger of Task';
   const job = { id: 'a', kind: 'TRIGGER', keyspaces: ['Task'], description, progress: null };
-  reports.splice(0, Infinity, [{ ...job, backlog: 1_200 }]);
-  expect((await run('jobs')).out).toBe(`${description}  1,200 records waiting\n`);
+  reports.splice(0, Infinity, [{ ...job, backlog: 1_200, isBacklogExact }]);
+  expect((await run('jobs')).out).toBe(`${description}  ${size} records waiting\n`);
 });
 
 test('a plan names its tenant and gateway, and shows only the levels that change', async () => {

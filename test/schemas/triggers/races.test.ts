@@ -300,3 +300,18 @@ test('an earlier term cannot finish a scan that a new term has taken over', () =
     await site.settle(15_000);
     expect(await Promise.all(lateWrites)).toEqual(['CONFLICT']);
   }));
+
+test('a backlog that an earlier term saves late is not reported, but that of an absent trigger is', () => {
+  const fail = () => Promise.reject(new Error('down'));
+  return withTriggers({ Post: fail, Copy: fail }, async (site) => {
+    await site.fill({ Post: many('p', 1, () => ({})), Copy: many('c', 1, () => ({})) });
+    await site.settle(5_000);
+    const late = await site.stored().heads.read('t/Post');
+    await site.deploy({ Post: doNothing });
+    await site.settle(20_000);
+    await site.stored().heads.write('t/Post', late);
+    expect(await site.jobs()).toMatchObject([{ id: 'trigger/Copy', backlog: 1 }]);
+    const { advice } = await site.at().store.health.status().checkHealth();
+    expect(advice).toMatchObject([{ text: expect.stringContaining('The trigger of Copy') }]);
+  });
+});

@@ -11,7 +11,9 @@ test('a large backlog is stored in pages, which survive a takeover and are then 
     const pages = async () => [...(await site.stored().pages.list()).values()];
     await site.fill({ Post: many('post', count, () => ({})) });
     await site.settle(20_000);
-    expect(await site.jobs()).toMatchObject([{ backlog: count }]);
+    expect(await site.jobs()).toMatchObject([{ backlog: count, isBacklogExact: false }]);
+    const { advice } = await site.at().store.health.status().checkHealth();
+    expect(advice).toMatchObject([{ text: expect.stringContaining('of up to 1700 records') }]);
     expect((await pages()).map(({ tasks }) => tasks.length)).toContain(500);
     site.triggers = { Post: ({ id }) => handled.push(id) };
     await site.killAll();

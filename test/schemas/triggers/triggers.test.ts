@@ -182,13 +182,13 @@ describe('a handler that fails', () => {
       // This gateway does not run the handlers.
       const other = () => site.at(1 - site.calls[0].gateway);
       const jobsFor = async (role) => {
-        const query = '{ tenant { jobs { kind backlog obstacle } } }';
+        const query = '{ tenant { jobs { kind backlog isBacklogExact obstacle } } }';
         return (await other().run(query, { as: { ...admin, role } })).jobs;
       };
       const health = async () => (await other().store.health.status().checkHealth()).advice;
       await site.put('a', 'first');
       await site.settle(5_000);
-      const job = (obstacle) => [{ kind: 'TRIGGER', backlog: 1, obstacle }];
+      const job = (obstacle) => [{ kind: 'TRIGGER', backlog: 1, isBacklogExact: true, obstacle }];
       const detail = 'It fails for 1 record. The last error: Record "a": a secret';
       expect(await jobsFor('ADMIN')).toEqual(job(expect.stringMatching(forAdmin)));
       expect(await jobsFor('OPERATOR')).toEqual(job(detail));

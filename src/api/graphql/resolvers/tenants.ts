@@ -36,6 +36,7 @@ export const tenantResolvers: Pick<
           progress,
           processed,
           backlog,
+          isBacklogExact: job.isBacklogExact ?? null,
           obstacle: principal.role === 'OPERATOR' ? (job.operatorObstacle ?? obstacle) : obstacle,
         })),
     createdAt: ({ record }) => formatTime(record.createdAtMs),

@@ -14,6 +14,7 @@ export interface JobData {
   readonly progress: number | null;
   readonly processed?: number | null;
   readonly backlog?: number | null;
+  readonly isBacklogExact?: boolean | null;
   readonly obstacle?: string | null;
 }
 
@@ -23,7 +24,7 @@ export interface JobDisplay {
 }
 
 const pollIntervalMs = 1_000;
-const jobFields = `id kind keyspaces description progress processed obstacle ${newField('backlog')}`;
+const jobFields = `id kind keyspaces description progress processed obstacle ${newField('backlog')} ${newField('isBacklogExact')}`;
 
 export async function jobsCommand(flags: Flags, ctx: CliContext): Promise<number> {
   const read = createReader(flags, ctx);
@@ -90,12 +91,14 @@ function formatJob(job: JobData): string {
 }
 
 /** Formats a job as `Build index Task.byOwner  ████░░░░ 50%  12,000 keys`. */
-function formatSummary({ description, progress, processed, backlog }: JobData): string {
+function formatSummary(job: JobData): string {
+  const { description, progress, processed, backlog } = job;
+  const bound = job.isBacklogExact === false ? 'up to ' : '';
   const parts = [
     printable(description),
     progress !== null && formatBar(progress),
     typeof processed === 'number' && formatQuantity(processed, 'key'),
-    typeof backlog === 'number' && `${formatQuantity(backlog, 'record')} waiting`,
+    typeof backlog === 'number' && `${bound}${formatQuantity(backlog, 'record')} waiting`,
   ];
   return parts.filter((part) => part !== false).join('  ');
 }

@@ -51,6 +51,8 @@ export interface TriggerBacklog {
   readonly tenant: string;
   readonly trigger: string;
   readonly waiting: number;
+  /** False if `waiting` is an upper bound. */
+  readonly isExact: boolean;
   /** Set if the handler fails for some of them. */
   readonly obstacle: string | undefined;
 }

@@ -22,6 +22,8 @@ const stateSchema = z.object({
   term: z.int(),
   /** Set by a term that has ended all its calls, once no earlier term can have any. */
   drainedTerm: z.int().optional(),
+  /** The last term that has saved. It had claimed every head by then, so the head of an earlier term is obsolete. */
+  savedTerm: z.int().optional(),
   positions: positionsSchema,
   triggers: z.record(z.string(), registrationSchema),
 });
@@ -99,14 +101,17 @@ export function decodeTask(stored: StoredTask): Task {
   return { key, seen: decodeVector(seen), deletion, depth, failures, rereads, isFailing, dueMs };
 }
 
-/** Returns the number of records in a backlog, and of those whose handler fails. */
+/**
+ * Returns the number of tasks in a backlog, and of those whose handler fails. A record in a page gets another task when
+ * it changes, so only a backlog without pages has exactly one task for each record.
+ */
 export function sizeOf({ tasks, pages }: Pick<Head, 'tasks' | 'pages'>) {
   let [waiting, failing] = [tasks.length, tasks.filter((task) => task[5]).length];
   for (const page of pages) {
     waiting += page?.[0] ?? 0;
     failing += page?.[1] ?? 0;
   }
-  return { waiting, failing };
+  return { waiting, failing, isExact: pages.every((page) => page === null) };
 }
 
 /** Records under one prefix. A key starts with `tenant/keyspace`. */
@@ -187,6 +192,14 @@ export class TriggerRecords {
     return (await this.#state.read(stateKey)) ?? initialState;
   }
 
+  /** Lists the heads under a prefix, except those that a gateway has saved after it lost the triggers. */
+  async listCurrentHeads(prefix?: string): Promise<readonly (readonly [string, Head])[]> {
+    // The state comes first, because a term saves it only after it has claimed the heads.
+    const { term, savedTerm = 0 } = await this.readState();
+    if (term === 0) return [];
+    return [...(await this.heads.list(prefix))].filter(([, head]) => head.term >= savedTerm);
+  }
+
   /** Makes the triggers that are new to the cluster apply to the writes from `sinceMs` on. */
   async register(names: readonly string[], sinceMs: number): Promise<void> {
     const registration = { sinceMs, generation: this.#random.hex(6), isNew: true };
@@ -216,7 +229,7 @@ export class TriggerRecords {
     await this.#state.change(stateKey, (before = initialState) => {
       found = before;
       const triggers = { ...before.triggers, ...state.triggers };
-      return before.term > state.term ? undefined : { ...state, triggers };
+      return before.term > state.term ? undefined : { ...state, savedTerm: state.term, triggers };
     });
     checkTerm(found, state.term);
   }

@@ -9,14 +9,16 @@ export async function reportTriggers(
   records: TriggerRecords,
   tenant: string,
 ): Promise<readonly JobStatus[]> {
-  return [...(await records.heads.list(`${tenant}/`))].map(([key, head]) => {
+  return (await records.listCurrentHeads(`${tenant}/`)).map(([key, head]) => {
     const keyspace = key.slice(tenant.length + 1);
+    const { waiting, isExact } = sizeOf(head);
     return {
       id: `trigger/${keyspace}`,
       keyspaces: [keyspace],
       description: `Run the trigger of ${head.trigger}`,
       processed: head.processed,
-      backlog: sizeOf(head).waiting,
+      backlog: waiting,
+      isBacklogExact: isExact,
       ...obstaclesOf(head),
     };
   });
@@ -26,7 +28,7 @@ export async function reportTriggers(
 export async function listTriggerBacklogs(
   records: TriggerRecords,
 ): Promise<readonly TriggerBacklog[]> {
-  const backlogs = [...(await records.heads.list())].map(([key, head]) => ({
+  const backlogs = (await records.listCurrentHeads()).map(([key, head]) => ({
     ...{ tenant: tenantOf(key), trigger: head.trigger, ...sizeOf(head) },
     obstacle: obstaclesOf(head).operatorObstacle,
   }));
@@ -34,9 +36,9 @@ export async function listTriggerBacklogs(
 }
 
 function obstaclesOf(head: Head): Pick<JobStatus, 'obstacle' | 'operatorObstacle'> {
-  const { failing } = sizeOf(head);
+  const { failing, isExact } = sizeOf(head);
   if (failing === 0 || !head.lastError) return {};
-  const start = `It fails for ${plural(failing, 'record')}. The last error:`;
+  const start = `It fails for ${isExact ? '' : 'up to '}${plural(failing, 'record')}. The last error:`;
   const { summary, detail } = head.lastError;
   return { obstacle: `${start} ${summary}`, operatorObstacle: `${start} ${detail}` };
 }

@@ -69,6 +69,10 @@ export class TriggerTerm implements Term {
       ]),
     );
     await term.#reloadAll();
+    // The remaining backlogs have no worker, but must still be reported.
+    await forEachLimited([...term.#heads.keys()], maxConcurrentIo, (key) =>
+      deps.records.heads.claim(key, term.#deps.term),
+    );
     const { clock, log } = deps.coordinator;
     term.#loop = repeat({ clock, log, name: 'triggers', everyMs: advanceEveryMs }, () => {
       term.#advance();

@@ -38,8 +38,8 @@ export function jobAdvice(jobs: readonly StuckJob[]): readonly HealthAdvice[] {
 
 /** A failing handler is the application's fault, so it does not degrade the cluster's health. */
 export function triggerAdvice(backlogs: readonly TriggerBacklog[] = []): readonly HealthAdvice[] {
-  const texts = backlogs.map(({ tenant, trigger, waiting, obstacle }) =>
-    `The trigger of ${trigger} in ${labelOf(tenant)} has a backlog of ${plural(waiting, 'record')}. ${obstacle ?? ''}`.trimEnd(),
+  const texts = backlogs.map(({ tenant, trigger, waiting, isExact, obstacle }) =>
+    `The trigger of ${trigger} in ${labelOf(tenant)} has a backlog of ${isExact ? '' : 'up to '}${plural(waiting, 'record')}. ${obstacle ?? ''}`.trimEnd(),
   );
   return limited(texts, 'backlog of a trigger', 'backlogs of triggers');
 }

@@ -33,6 +33,8 @@ export interface JobStatus {
   readonly processed?: number | undefined;
   /** The number of keys that wait, if it is known. */
   readonly backlog?: number | undefined;
+  /** False if `backlog` is an upper bound. */
+  readonly isBacklogExact?: boolean | undefined;
   /** Why the job cannot advance. It must not contain keys or values. */
   readonly obstacle?: string | undefined;
   /** Replaces `obstacle` for an operator. It may contain both. */
