@@ -19,13 +19,13 @@ export function startTriggers(
   handlers: Handlers,
   { sources, onWork = () => undefined }: CascadeOptions,
 ): RunningTriggers | undefined {
-  const { deps: coordinator, cluster, directory, store, jobs, purgeGuard } = assembled;
+  const { deps: coordinator, cluster, directory, store, jobs, purgeGuard, signer } = assembled;
   const schemas = openSchemas(assembled);
   const records = new TriggerRecords(coordinator, cluster);
   jobs.addReports({ name: 'TRIGGER', report: (tenant) => reportTriggers(records, tenant) });
   store.health.listTriggers = () => listTriggerBacklogs(records);
   purgeGuard.isUnseen = createDeletionGuard({ clock: coordinator.clock, records, schemas });
   if (handlers.names.length === 0) return undefined;
-  const deps = { coordinator, cluster, directory, store, schemas, records };
+  const deps = { coordinator, cluster, directory, store, schemas, records, signer };
   return followTriggers({ ...deps, handlers, sources, onWork });
 }

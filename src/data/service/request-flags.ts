@@ -16,6 +16,11 @@ export interface KeyReadFlags extends ValueFlags {
   readonly prefersUnlisted?: boolean | undefined;
 }
 
+export interface SessionFlags {
+  /** If true, the caller ignores the results' token, which then need not cover the keys. */
+  readonly omitSession?: boolean | undefined;
+}
+
 export interface RetryFlags {
   /** If true, the entry's cell has its idempotency records, which readers otherwise do without. */
   readonly needsRecords?: boolean | undefined;
@@ -58,6 +63,7 @@ export interface OrphanFlags {
 }
 
 export type RequestFlag = keyof (KeyReadFlags &
+  SessionFlags &
   RetryFlags &
   LookupFlags &
   IndexFlags &

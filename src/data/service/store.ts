@@ -41,6 +41,7 @@ import type {
   OrphanFlags,
   RequestFlag,
   ScanFlags,
+  SessionFlags,
   ValueFlags,
   WriteFlags,
   RetryFlags,
@@ -411,7 +412,7 @@ interface Operation<Args, Result> {
 interface Reads {
   get: Operation<KeyRef & KeyReadFlags & RetryFlags & FeedFlags, EntryResult>;
   /** Returns the result or error that `get` would give for each key, in order. */
-  getEach: Operation<KeysArguments & KeyReadFlags, readonly (EntryResult | Error)[]>;
+  getEach: Operation<KeysArguments & KeyReadFlags & SessionFlags, readonly (EntryResult | Error)[]>;
   getMany: Operation<KeysArguments & KeyReadFlags & LookupFlags & FeedFlags, GetManyResult>;
   /** Returns the keys as they all were at one moment, in the order of the request. Runs at LINEARIZABLE. */
   snapshot: Operation<SnapshotArguments & ValueFlags, SnapshotResult>;

@@ -101,6 +101,18 @@ test('many outside writes of a record that its handler also writes are not a loo
     },
   ));
 
+test('a CAUSAL write of a handler depends on its record, and on none that was read with it', () => {
+  const Post = ({ id }, { models }) => models.Copy.upsert(id, {}, { consistency: 'CAUSAL' });
+  return withTriggers({ Post }, async (site) => {
+    await site.fill({ Post: many('p', 5, () => ({})) });
+    await site.settle();
+    const { entry } = await site
+      .at()
+      .store.get({ tenant: 't' }, { keyspace: 'Copy', key: 'p3' }, {});
+    expect(entry.cell.siblings).toMatchObject([{ dependencies: [{ key: 'p3' }] }]);
+  });
+});
+
 test('a model without a trigger causes no reads', () =>
   withTriggers({ Post: doNothing }, async (site) => {
     await site.fill({ Copy: many('copy', 10, () => ({})), Post: { a: {} } });

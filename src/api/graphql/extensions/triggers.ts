@@ -99,7 +99,7 @@ function storeOf(services: Services, call: TriggerCall): QuorateStore {
     { ...services, store: toStore({ ...services.store, write }) },
     {
       ...{ principal, transport: 'http', variablesSource: () => undefined },
-      preferences: { session: call.session, isNoCache: true },
+      preferences: { session: call.session(), isNoCache: true },
     },
   );
   return createStore(new RequestScope(request, principal, call.signal()));

@@ -12,13 +12,15 @@ import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { detachedVector } from '../../service/cache/sizes.ts';
-import type { EntryResult, Store } from '../../service/store.ts';
+import { signSessionForEntry } from '../../service/sessions/session-token.ts';
+import type { Signer } from '../../service/signing/signer.ts';
+import type { Entry, Store } from '../../service/store.ts';
 import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
 import { maxDepth, nothingKnown, type Causes, type Known } from './causes.ts';
 import { nextTurnMs, retryOf } from './retries.ts';
 import type { Task } from './task-queue.ts';
 import type { TermFence } from './term-fence.ts';
-import type { HandlerFailure, Handlers, Target } from './trigger-api.ts';
+import type { HandlerFailure, Handlers, RecordRead, Target } from './trigger-api.ts';
 import { hasWrites, maxSkewMs, versionOf, type Version } from './versions.ts';
 
 /** The recent history of a record, which saves repeats. Losing it costs only those. */
@@ -44,6 +46,7 @@ export interface RunDeps {
   /** The store below access rules and quotas. */
   readonly store: Store;
   readonly handlers: Handlers;
+  readonly signer: Signer;
   readonly causes: Causes;
   /** By `recentKey`. */
   readonly recent: LRUCache<string, Recent>;
@@ -84,10 +87,15 @@ export async function readRecords(
   keyspace: Keyspace,
   keys: readonly string[],
   level: 'QUORUM' | 'ALL' = 'QUORUM',
-): Promise<readonly (EntryResult | undefined)[]> {
+): Promise<readonly (RecordRead | undefined)[]> {
   const { tenant, name, storageName } = keyspace;
   const results = await store
-    .getEach({ tenant }, { keyspace: name, keys }, readOptions(keyspace, level), uncached)
+    .getEach(
+      { tenant },
+      { keyspace: name, keys, omitSession: true },
+      readOptions(keyspace, level),
+      uncached,
+    )
     .catch(unlessUnexpected);
   return keys.map((_, at) => {
     const result = results?.[at];
@@ -100,7 +108,7 @@ export async function runTask(
   deps: RunDeps,
   subject: Subject,
   task: Task,
-  read: EntryResult | undefined,
+  read: RecordRead | undefined,
 ): Promise<Outcome> {
   const { clock, random } = deps.coordinator;
   const { keyspace } = subject;
@@ -146,7 +154,7 @@ function depthOf(deps: RunDeps, keyspace: Keyspace, task: Task, cell: Cell): num
   return Math.min(task.depth, depth ?? Infinity);
 }
 
-function firstExpiryMs({ live }: EntryResult['entry']): number {
+function firstExpiryMs({ live }: Entry): number {
   return Math.min(...live.map(({ expiresAtMs = Infinity }) => expiresAtMs));
 }
 
@@ -164,7 +172,7 @@ async function handle(
   deps: RunDeps,
   subject: Subject,
   task: Task,
-  { version, ...read }: EntryResult & { readonly version: Version | undefined },
+  { version, ...read }: RecordRead & { readonly version: Version | undefined },
 ): Promise<Outcome['result']> {
   const { recent } = deps;
   const name = recentKey(subject.keyspace, task.key);
@@ -206,10 +214,10 @@ const timeoutFailure = failureOf(
 const abortFailure = failureOf('ABORTED', 'This gateway no longer runs the triggers.');
 
 function call(
-  { coordinator, handlers, causes, calls, fence }: RunDeps,
+  { coordinator, handlers, causes, calls, fence, signer }: RunDeps,
   { trigger, model, keyspace }: Subject,
   { depth, failures }: Task,
-  read: EntryResult & { readonly version: string },
+  read: RecordRead & { readonly version: string },
 ): Promise<HandlerFailure | undefined> {
   const { promise, resolve } = Promise.withResolvers<HandlerFailure | undefined>();
   let controller: AbortController | undefined;
@@ -226,6 +234,7 @@ function call(
   void handlers
     .run({
       ...{ ...read, trigger, model, attempt: failures + 1 },
+      session: () => signSessionForEntry(signer, keyspace.tenant, read.entry),
       signal: () =>
         calls.has(abort) ? (controller ??= new AbortController()).signal : AbortSignal.abort(),
       write(send) {

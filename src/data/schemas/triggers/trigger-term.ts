@@ -20,7 +20,10 @@ import { TermFence } from './term-fence.ts';
 import { checkTerm, owedSinceMs } from './trigger-records.ts';
 import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
 
-export interface TermDeps extends Pick<RunDeps, 'coordinator' | 'cluster' | 'store' | 'handlers'> {
+export interface TermDeps extends Pick<
+  RunDeps,
+  'coordinator' | 'cluster' | 'store' | 'handlers' | 'signer'
+> {
   readonly directory: Directory;
   readonly schemas: Pick<SchemaLookup, 'reload'>;
   readonly records: TriggerRecords;

@@ -170,7 +170,7 @@ export async function getEach(
 async function getBatch(
   { requests, cachedReader, sessions }: GetDeps,
   call: Call,
-  { keyspace: name, keys, isUnlisted }: RequestArguments<'getEach'>,
+  { keyspace: name, keys, isUnlisted, omitSession }: RequestArguments<'getEach'>,
 ): Promise<readonly EntryResult[]> {
   const scope = await requests.start(call, name, { path: 'read', mayBeStale: true, isUnlisted });
   for (const key of keys) checkKey(key);
@@ -178,7 +178,7 @@ async function getBatch(
   const readOptions = { ...resolved, session };
   const found = await cachedReader.readMany({ keyspace, keys }, { readOptions });
   // All results share one token, signed once, because the client sees all the keys together.
-  const after = sessions.afterReads(session, [...found.values()], resolved);
+  const after = omitSession ? session : sessions.afterReads(session, [...found.values()], resolved);
   const { session: token } = requests.finish(scope, await requests.fitSession(scope, after), {});
   return keys.flatMap((key) => {
     const read = found.get(key);
