@@ -114,7 +114,7 @@ test.each([
   [
     'trigger',
     triggerOf,
-    /^server.ts: The server's trigger Isue needs the model Isue.*It has Issue\./,
+    /^server.ts: The server's trigger Isue needs the model Isue.*The closest name is Issue\./,
   ],
 ])('a %s of server.ts must name a model', async (_kind, serverFor, message) => {
   expect((await check({ server: serverFor('Issue') })).out).toContain(

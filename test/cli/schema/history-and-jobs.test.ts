@@ -70,8 +70,8 @@ test.each([
 ])('jobs prints the backlog of a trigger, exact: %s', async (isBacklogExact, size) => {
   const description = 'Run the trigger of Task';
   const job = { id: 'a', kind: 'TRIGGER', keyspaces: ['Task'], description, progress: null };
-  reports.splice(0, Infinity, [{ ...job, backlog: 1_200, isBacklogExact }]);
-  expect((await run('jobs')).out).toBe(`${description}  ${size} records waiting\n`);
+  reports.splice(0, Infinity, [{ ...job, processed: 1, backlog: 1_200, isBacklogExact }]);
+  expect((await run('jobs')).out).toBe(`${description}  1 call done  ${size} records waiting\n`);
 });
 
 test('a plan names its tenant and gateway, and shows only the levels that change', async () => {

@@ -87,6 +87,7 @@ describe('invalid resolvers are refused with their source', () => {
     ['resolvers must be an object; got function', resolve],
     ['resolvers.A must be an object; got null', { A: null }],
     ['resolvers.B matches no type', { B: {} }],
+    ['resolvers.Im matches no type. The closest name in typeDefs is In.', { Im: {} }],
     ['resolvers.A.b matches no field', { A: { b: resolve } }],
     ['resolvers.Query.get would replace a built-in field', { Query: { get: resolve } }],
     ['resolvers.Entry would change a built-in type', { Entry: { key: resolve } }],

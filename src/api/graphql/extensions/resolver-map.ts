@@ -9,6 +9,7 @@ import {
 } from 'graphql';
 import { ruleOf } from '../field-rules.ts';
 import { rootTypeNames } from '../../compiler/built-in-names.ts';
+import { closest } from '../../compiler/problems.ts';
 import type { Extensions } from './extensions.ts';
 
 type Members = Record<string, unknown>;
@@ -53,10 +54,16 @@ function entriesOf(value: unknown, label: string): [string, unknown][] {
 
 function findType(name: string, { builtIn, extended, borrowed }: Schemas): GraphQLNamedType {
   const type = extended.getType(name);
-  if (!type || (borrowed.has(name) && isScalarType(type)))
-    throw new Error(
-      `resolvers.${name} matches no type. Define ${name} in typeDefs. For a model, write "extend type ${name}" there.`,
+  if (!type || (borrowed.has(name) && isScalarType(type))) {
+    const own = Object.keys(extended.getTypeMap()).filter(
+      (one) => one !== name && !builtIn.getType(one),
     );
+    const similar = closest(name, own);
+    const hint = similar === undefined ? '' : ` The closest name in typeDefs is ${similar}.`;
+    throw new Error(
+      `resolvers.${name} matches no type.${hint} Define ${name} in typeDefs. For a model, write "extend type ${name}" there.`,
+    );
+  }
   if (builtIn.getType(name) && !rootTypeNames.includes(name))
     throw new Error(`resolvers.${name} would change a built-in type. Remove it.`);
   return type;

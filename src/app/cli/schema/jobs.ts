@@ -94,11 +94,13 @@ function formatJob(job: JobData): string {
 function formatSummary(job: JobData): string {
   const { description, progress, processed, backlog } = job;
   const bound = job.isBacklogExact === false ? 'up to ' : '';
+  const isTrigger = typeof backlog === 'number';
   const parts = [
     printable(description),
     progress !== null && formatBar(progress),
-    typeof processed === 'number' && formatQuantity(processed, 'key'),
-    typeof backlog === 'number' && `${bound}${formatQuantity(backlog, 'record')} waiting`,
+    typeof processed === 'number' &&
+      (isTrigger ? `${formatQuantity(processed, 'call')} done` : formatQuantity(processed, 'key')),
+    isTrigger && `${bound}${formatQuantity(backlog, 'record')} waiting`,
   ];
   return parts.filter((part) => part !== false).join('  ');
 }

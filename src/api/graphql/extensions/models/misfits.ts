@@ -27,7 +27,7 @@ export function findUnfit(base: GraphQLSchema, stored: CompiledSchema): readonly
   if (!part) return [];
   const triggers = part.triggers.flatMap((name) => {
     const similar = closest(name, stored.models.map(typeNameOf));
-    const hint = similar === undefined ? '' : `. It has ${similar}`;
+    const hint = similar === undefined ? '' : `. The closest name is ${similar}`;
     const reason = `needs the model ${name}, which the schema lacks${hint}`;
     const isServed = targetsOf(stored, [name]).size > 0;
     return isServed ? [] : { name: `trigger ${name}`, reason, isMissing: true };
