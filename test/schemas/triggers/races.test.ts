@@ -313,5 +313,39 @@ test('a backlog that an earlier term saves late is not reported, but that of an 
     expect(await site.jobs()).toMatchObject([{ id: 'trigger/Copy', backlog: 1 }]);
     const { advice } = await site.at().store.health.status().checkHealth();
     expect(advice).toMatchObject([{ text: expect.stringContaining('The trigger of Copy') }]);
+    await site.deploy({ Other: doNothing });
+    await site.settle(20_000);
+    expect(await site.jobs()).toMatchObject([{ id: 'trigger/Copy', backlog: 1 }]);
   });
 });
+
+test('a backlog without a trigger that cannot be claimed stops no call, and is still reported', () =>
+  withTriggers({ Post: doNothing, Copy: hang }, async (site) => {
+    await site.fill({ Copy: { c: {} } });
+    await site.settle(5_000);
+    await site.deploy({ Post: doNothing });
+    let isBroken = true;
+    aroundRecords(site, (key, _index, run) =>
+      key === 'trigger-head/t/Copy' && isBroken
+        ? Promise.reject(new StoreError('QUORUM_UNAVAILABLE', 'timed out'))
+        : run(),
+    );
+    await site.put('a', 'first');
+    await site.settle(20_000);
+    expect(site.seen()).toContain('a=first');
+    expect(await site.jobs()).toMatchObject([{ id: 'trigger/Copy' }]);
+    isBroken = false;
+    await site.settle(10_000);
+    const { term, claimedTerm } = await site.stored().readState();
+    expect([claimedTerm, await site.jobs()]).toMatchObject([term, [{ id: 'trigger/Copy' }]]);
+  }));
+
+test('the first health check of a distant gateway has the backlog', () =>
+  withTriggers({ Post: hang }, async (site) => {
+    await site.put('a', 'first');
+    await site.settle(5_000);
+    await site.deploy({});
+    site.world.network.delay = () => 100;
+    const { advice } = await site.at().store.health.status().checkHealth();
+    expect(advice.map(({ text }) => text).join()).toContain('The trigger of Post');
+  }));

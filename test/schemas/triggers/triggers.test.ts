@@ -113,6 +113,27 @@ test('a CAUSAL write of a handler depends on its record, and on none that was re
   });
 });
 
+test('a handler can use the store although its record has more dependencies than fit in a token', () => {
+  const Post = (_change, { models }) => models.Copy.upsert('done', {});
+  const body = async (site) => {
+    await site.deploy({});
+    const put = (keyspace, key, session) =>
+      site
+        .at()
+        .store.put({ tenant: 't' }, { keyspace, key, value: '{}' }, { level: 'CAUSAL', session });
+    for (let writer = 0; writer < 12; writer += 1) {
+      let session;
+      for (let at = 0; at < 8; at += 1)
+        ({ session } = await put('Copy', `${writer}-${at}-`.padEnd(500, 'x'), session));
+      await put('Post', 'a', session);
+    }
+    await site.deploy({ Post });
+    await site.settle(20_000);
+    expect([site.calls.length, await site.jobs()]).toEqual([1, []]);
+  };
+  return withTriggers({ Post }, body, { sdl: posts('@model(conflicts: SIBLINGS)') });
+});
+
 test('a model without a trigger causes no reads', () =>
   withTriggers({ Post: doNothing }, async (site) => {
     await site.fill({ Copy: many('copy', 10, () => ({})), Post: { a: {} } });

@@ -83,25 +83,30 @@ export function isConflict({ code }: HandlerFailure): boolean {
 
 /** Returns the state that a majority holds of each key, or undefined where it cannot be read. */
 export async function readRecords(
-  { store }: RunDeps,
+  { store, signer }: RunDeps,
   keyspace: Keyspace,
   keys: readonly string[],
   level: 'QUORUM' | 'ALL' = 'QUORUM',
 ): Promise<readonly (RecordRead | undefined)[]> {
   const { tenant, name, storageName } = keyspace;
+  const options = readOptions(keyspace, level);
   const results = await store
-    .getEach(
-      { tenant },
-      { keyspace: name, keys, omitSession: true },
-      readOptions(keyspace, level),
-      uncached,
-    )
+    .getEach({ tenant }, { keyspace: name, keys, omitSession: true }, options, uncached)
     .catch(unlessUnexpected);
-  return keys.map((_, at) => {
+  const withSession = async (key: string, at: number): Promise<RecordRead | undefined> => {
     const result = results?.[at];
     if (!result || result instanceof Error) return undefined;
-    return result.entry.keyspace.storageName === storageName ? result : undefined;
-  });
+    const { entry, receipt } = result;
+    if (entry.cell.siblings.filter(({ dependencies }) => dependencies?.length).length <= 1)
+      return { entry, receipt, session: () => signSessionForEntry(signer, tenant, entry) };
+    // The dependencies of several versions may not fit in one token. A read of this key alone makes them fit.
+    const own = await store
+      .get({ tenant }, { keyspace: name, key }, options, uncached)
+      .catch(unlessUnexpected);
+    return own && { entry: own.entry, receipt: own.receipt, session: () => own.session };
+  };
+  const reads = await Promise.all(keys.map(withSession));
+  return reads.map((read) => (read?.entry.keyspace.storageName === storageName ? read : undefined));
 }
 
 export async function runTask(
@@ -214,7 +219,7 @@ const timeoutFailure = failureOf(
 const abortFailure = failureOf('ABORTED', 'This gateway no longer runs the triggers.');
 
 function call(
-  { coordinator, handlers, causes, calls, fence, signer }: RunDeps,
+  { coordinator, handlers, causes, calls, fence }: RunDeps,
   { trigger, model, keyspace }: Subject,
   { depth, failures }: Task,
   read: RecordRead & { readonly version: string },
@@ -234,7 +239,6 @@ function call(
   void handlers
     .run({
       ...{ ...read, trigger, model, attempt: failures + 1 },
-      session: () => signSessionForEntry(signer, keyspace.tenant, read.entry),
       signal: () =>
         calls.has(abort) ? (controller ??= new AbortController()).signal : AbortSignal.abort(),
       write(send) {

@@ -9,12 +9,13 @@ export interface Target {
   readonly model: Model;
 }
 
-export type RecordRead = Omit<EntryResult, 'session'>;
+export interface RecordRead extends Omit<EntryResult, 'session'> {
+  /** Returns the token of a session that has read only the entry. */
+  readonly session: () => string;
+}
 
 /** One call of a handler. The entry is from a read that a majority has answered. */
 export interface TriggerCall extends Target, RecordRead {
-  /** Returns the token of a session that has read only the entry. */
-  readonly session: () => string;
   /** Identifies the entry's state among all states of its key. */
   readonly version: string;
   /** 1, plus the number of calls in a row that have failed. */

@@ -22,8 +22,8 @@ const stateSchema = z.object({
   term: z.int(),
   /** Set by a term that has ended all its calls, once no earlier term can have any. */
   drainedTerm: z.int().optional(),
-  /** The last term that has saved. It had claimed every head by then, so the head of an earlier term is obsolete. */
-  savedTerm: z.int().optional(),
+  /** The last term that has claimed every head. The head of an earlier term was therefore saved too late. */
+  claimedTerm: z.int().optional(),
   positions: positionsSchema,
   triggers: z.record(z.string(), registrationSchema),
 });
@@ -87,6 +87,11 @@ export function owedSinceMs(
   triggers: TriggerState['triggers'],
 ): number | undefined {
   return coverage?.sinceMs ?? triggers[coverage?.trigger ?? '']?.sinceMs;
+}
+
+/** Returns false if a former follower has saved the head after its successor took over. */
+export function isCurrentHead({ term }: Head, { claimedTerm = 0 }: TriggerState): boolean {
+  return term >= claimedTerm;
 }
 
 export function encodeTask(task: Task): StoredTask {
@@ -194,10 +199,19 @@ export class TriggerRecords {
 
   /** Lists the heads under a prefix, except those that a gateway has saved after it lost the triggers. */
   async listCurrentHeads(prefix?: string): Promise<readonly (readonly [string, Head])[]> {
-    // The state comes first, because a term saves it only after it has claimed the heads.
-    const { term, savedTerm = 0 } = await this.readState();
-    if (term === 0) return [];
-    return [...(await this.heads.list(prefix))].filter(([, head]) => head.term >= savedTerm);
+    const list = async () => [...(await this.heads.list(prefix))];
+    const [state, heads] = await Promise.all([this.readState(), list()]);
+    const isCurrent = ([, head]: readonly [string, Head]) => isCurrentHead(head, state);
+    // The first list may be from before a term's claims, and the state from after them.
+    return heads.every(isCurrent) ? heads : (await list()).filter(isCurrent);
+  }
+
+  /** Takes over the remaining heads that a term has found, and makes every other head of an earlier term obsolete. */
+  async claimHeads(keys: readonly string[], term: number): Promise<void> {
+    for (const key of keys) await this.heads.claim(key, term);
+    await this.#state.change(stateKey, (before) =>
+      before?.term === term ? { ...before, claimedTerm: term } : undefined,
+    );
   }
 
   /** Makes the triggers that are new to the cluster apply to the writes from `sinceMs` on. */
@@ -229,7 +243,9 @@ export class TriggerRecords {
     await this.#state.change(stateKey, (before = initialState) => {
       found = before;
       const triggers = { ...before.triggers, ...state.triggers };
-      return before.term > state.term ? undefined : { ...state, savedTerm: state.term, triggers };
+      return before.term > state.term
+        ? undefined
+        : { ...state, claimedTerm: before.claimedTerm, triggers };
     });
     checkTerm(found, state.term);
   }

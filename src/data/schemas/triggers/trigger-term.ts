@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import { unlessUnexpected } from '../../../base/errors.ts';
 import { FailureLog } from '../../../base/runtime/failure-log.ts';
 import { forEachLimited, Limiter } from '../../../base/runtime/limiter.ts';
 import { repeat, type Loop } from '../../../base/runtime/loop.ts';
@@ -17,7 +18,7 @@ import { KeyspaceWorker, type WorkerDeps } from './keyspace-worker.ts';
 import type { Recent, RunDeps } from './run-task.ts';
 import { targetsOf, type NamedTarget } from './targets.ts';
 import { TermFence } from './term-fence.ts';
-import { checkTerm, owedSinceMs } from './trigger-records.ts';
+import { checkTerm, isCurrentHead, owedSinceMs } from './trigger-records.ts';
 import type { Coverage, Registration, TriggerRecords, TriggerState } from './trigger-records.ts';
 
 export interface TermDeps extends Pick<
@@ -36,6 +37,7 @@ const loggingDelayMs = 10 * 60_000;
 /** `sinceMs` follows a reading of the clock only after this time, so that a step of the clock cannot overtake a write. */
 const settlingMs = 60_000;
 const advanceEveryMs = 25;
+const claimRetryMs = 5_000;
 const maxConcurrentIo = 8;
 const schemaRange = rangeOf({ tenant: '$system', storageName: headRecords.name });
 
@@ -52,7 +54,7 @@ export class TriggerTerm implements Term {
   readonly #busy = new Set<KeyspaceWorker>();
   /** The stored coverages of the keyspaces that have no worker yet, and the keys of such heads. */
   #coverages = new Map<string, Coverage>();
-  #heads = new Map<string, { readonly storageName: string }>();
+  readonly #heads = new Map<string, { readonly storageName: string }>();
   #ranges: readonly KeyRange[] = [];
   readonly #catchUp = new CatchUp();
   #readUpTo: Moment | undefined;
@@ -62,20 +64,17 @@ export class TriggerTerm implements Term {
   #isDrained = false;
 
   static async open(deps: TermDeps): Promise<TriggerTerm> {
-    const term = new TriggerTerm(deps, await deps.records.startTerm(deps.handlers.names));
+    const state = await deps.records.startTerm(deps.handlers.names);
+    const term = new TriggerTerm(deps, state);
     // An earlier term stores a head before the coverage that relies on it.
     term.#coverages = new Map(await deps.records.coverages.list());
-    term.#heads = new Map(
-      [...(await deps.records.heads.list())].map(([key, { storageName }]) => [
-        key,
-        { storageName },
-      ]),
-    );
+    const reported: string[] = [];
+    for (const [key, head] of await deps.records.heads.list()) {
+      term.#heads.set(key, { storageName: head.storageName });
+      if (isCurrentHead(head, state)) reported.push(key);
+    }
     await term.#reloadAll();
-    // The remaining backlogs have no worker, but must still be reported.
-    await forEachLimited([...term.#heads.keys()], maxConcurrentIo, (key) =>
-      deps.records.heads.claim(key, term.#deps.term),
-    );
+    term.#claimHeads(reported.filter((key) => term.#heads.has(key))).catch(term.#deps.fail);
     const { clock, log } = deps.coordinator;
     term.#loop = repeat({ clock, log, name: 'triggers', everyMs: advanceEveryMs }, () => {
       term.#advance();
@@ -182,6 +181,13 @@ export class TriggerTerm implements Term {
     this.#abortCalls();
     this.#busy.clear();
     this.#report();
+  }
+
+  /** Only the reports need the claims of heads that have no worker, so no call waits for them. */
+  async #claimHeads(keys: readonly string[]): Promise<void> {
+    const { records, term, coordinator } = this.#deps;
+    const claim = () => records.claimHeads(keys, term).then(() => true, unlessUnexpected);
+    while (this.#isActive && !(await claim())) await coordinator.clock.sleep(claimRetryMs);
   }
 
   #abortCalls(): void {
