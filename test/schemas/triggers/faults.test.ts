@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { doNothing, hang, minuteMs, withTriggers } from './support.ts';
+import { doNothing, hang, maxLagMs, minuteMs, withTriggers } from './support.ts';
 
 test.each([
   ['before it has stored its backlog', 200],
@@ -93,7 +93,7 @@ test.each([
 test('a scan does not repeat the changes of long ago', () =>
   withTriggers({ Post: doNothing }, async (site) => {
     await site.put('old', 'handled');
-    await site.settle(13 * minuteMs);
+    await site.settle(maxLagMs);
     await site.deploy({});
     await site.put('new', 'missed');
     await site.settle();
@@ -144,7 +144,7 @@ test('a tombstone outlives its grace period until a trigger that lags has seen i
       await site.deploy({ Post: doNothing });
       await site.settle(15_000);
       expect(site.calls.map(({ record }) => record?.id)).toEqual(['gone', undefined]);
-      await site.settle(13 * minuteMs);
+      await site.settle(maxLagMs);
       expect(await site.reap('Post')).toEqual({ collected: 1, kept: 0 });
     },
     { tombstoneGraceMs: 1_000 },
@@ -158,7 +158,7 @@ test.each([
   const Post = () => isDown && Promise.reject(new Error('The mail service is down.'));
   const body = async (site) => {
     await remove(site);
-    await site.settle(13 * minuteMs);
+    await site.settle(maxLagMs);
     expect(await site.reap('Post')).toEqual({ collected: 1, kept: 0 });
     const callsBefore = site.calls.length;
     isDown = false;

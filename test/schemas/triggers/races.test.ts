@@ -2,7 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { StoreError } from '../../../src/base/errors.ts';
 import { LogTails } from '../../../src/data/schemas/follower/log-tails.ts';
-import { doNothing, hang, many, minuteMs, posts, withTriggers } from './support.ts';
+import { doNothing, hang, many, maxLagMs, minuteMs, posts, withTriggers } from './support.ts';
 
 afterEach(() => jest.restoreAllMocks());
 
@@ -61,7 +61,7 @@ test('a write reaches the trigger although its model was absent when a term star
     await site.put('a', 'owed');
     await removePost(site);
     await site.deploy({ Post: doNothing });
-    await site.settle(13 * minuteMs);
+    await site.settle(maxLagMs);
     await restorePost(site);
     await site.settle(15_000);
     expect(site.seen()).toEqual(['a=owed']);
@@ -85,12 +85,12 @@ test.each([
     await site.delete('Post', 'a');
     await before(site);
     await site.deploy(between);
-    await site.settle(13 * minuteMs);
+    await site.settle(maxLagMs);
     expect(await site.reap('Post')).toEqual({ collected: 0, kept: 1 });
     site.trimLogs();
     await after(site);
     await site.deploy({ [name]: doNothing });
-    await site.settle(13 * minuteMs);
+    await site.settle(maxLagMs);
     expect(site.seen()).toEqual(['a=first', 'a=null']);
     expect(await site.reap('Post')).toEqual({ collected: 1, kept: 0 });
   };
@@ -144,7 +144,7 @@ test('a trigger that was renamed long ago gets no old record of a restored keysp
     await site.settle(2 * minuteMs);
     await site.at().push(posts());
     await site.put('a', 'old');
-    await site.settle(13 * minuteMs);
+    await site.settle(maxLagMs);
     await site.deploy({});
     await renamePost(site);
     // A backup has no coverage.

@@ -12,6 +12,8 @@ import { Site } from '../cascades/support.ts';
 export { many } from '../cascades/support.ts';
 
 export const minuteMs = 60_000;
+/** A trigger's `sinceMs` trails the clock by ten minutes, and by up to four more that depend on the times of its saves. */
+export const maxLagMs = 15 * minuteMs;
 
 export function posts(model = '@model') {
   return `
