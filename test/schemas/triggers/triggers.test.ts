@@ -1,5 +1,7 @@
-import { describe, expect, test } from '@jest/globals';
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { GraphQLError } from 'graphql';
+import { StoreError } from '../../../src/base/errors.ts';
+import { SessionManager } from '../../../src/data/service/sessions/session-manager.ts';
 import { admin } from '../../graphql/models/push/support.ts';
 import { doNothing, hang, many, posts, withTriggers } from './support.ts';
 
@@ -113,25 +115,39 @@ test('a CAUSAL write of a handler depends on its record, and on none that was re
   });
 });
 
-test('a handler can use the store although its record has more dependencies than fit in a token', () => {
-  const Post = (_change, { models }) => models.Copy.upsert('done', {});
-  const body = async (site) => {
-    await site.deploy({});
-    const put = (keyspace, key, session) =>
-      site
-        .at()
-        .store.put({ tenant: 't' }, { keyspace, key, value: '{}' }, { level: 'CAUSAL', session });
-    for (let writer = 0; writer < 12; writer += 1) {
-      let session;
-      for (let at = 0; at < 8; at += 1)
-        ({ session } = await put('Copy', `${writer}-${at}-`.padEnd(500, 'x'), session));
-      await put('Post', 'a', session);
-    }
-    await site.deploy({ Post });
-    await site.settle(20_000);
-    expect([site.calls.length, await site.jobs()]).toEqual([1, []]);
-  };
-  return withTriggers({ Post }, body, { sdl: posts('@model(conflicts: SIBLINGS)') });
+describe('a record with more dependencies than fit in a token', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  function expectOneCall(Post, beforeCall = doNothing) {
+    const body = async (site) => {
+      await site.deploy({});
+      const put = (keyspace, key, session) =>
+        site
+          .at()
+          .store.put({ tenant: 't' }, { keyspace, key, value: '{}' }, { level: 'CAUSAL', session });
+      for (let writer = 0; writer < 12; writer += 1) {
+        let session;
+        for (let at = 0; at < 8; at += 1)
+          ({ session } = await put('Copy', `${writer}-${at}-`.padEnd(500, 'x'), session));
+        await put('Post', 'a', session);
+      }
+      beforeCall();
+      await site.deploy({ Post });
+      await site.settle(20_000);
+      expect([site.calls.length, await site.jobs()]).toEqual([1, []]);
+    };
+    return withTriggers({ Post }, body, { sdl: posts('@model(conflicts: SIBLINGS)') });
+  }
+
+  test('lets its handler use the store', () =>
+    expectOneCall((_change, { models }) => models.Copy.upsert('done', {})));
+
+  test('reaches its handler while they cannot be brought to a majority', () =>
+    expectOneCall(doNothing, () =>
+      jest
+        .spyOn(SessionManager.prototype, 'fitToken')
+        .mockRejectedValue(new StoreError('SESSION_UNSATISFIED', 'A replica is down.')),
+    ));
 });
 
 test('a model without a trigger causes no reads', () =>

@@ -97,13 +97,15 @@ export async function readRecords(
     const result = results?.[at];
     if (!result || result instanceof Error) return undefined;
     const { entry, receipt } = result;
+    const read = { entry, receipt, session: () => signSessionForEntry(signer, tenant, entry) };
     if (entry.cell.siblings.filter(({ dependencies }) => dependencies?.length).length <= 1)
-      return { entry, receipt, session: () => signSessionForEntry(signer, tenant, entry) };
-    // The dependencies of several versions may not fit in one token. A read of this key alone makes them fit.
+      return read;
+    // The dependencies of several versions may not fit in one token. A read of this key alone makes them fit, unless
+    // they are out of reach, which must not keep the record from its handler.
     const own = await store
       .get({ tenant }, { keyspace: name, key }, options, uncached)
       .catch(unlessUnexpected);
-    return own && { entry: own.entry, receipt: own.receipt, session: () => own.session };
+    return own ? { entry: own.entry, receipt: own.receipt, session: () => own.session } : read;
   };
   const reads = await Promise.all(keys.map(withSession));
   return reads.map((read) => (read?.entry.keyspace.storageName === storageName ? read : undefined));
