@@ -1,5 +1,5 @@
 import { migrate, UnreachableError } from '../../../replication/replica/postgres/migrate.ts';
-import { pauseWrites } from '../../../replication/replica/postgres/pause.ts';
+import { pauseWrites, resumeWrites } from '../../../replication/replica/postgres/pause.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import { createLog } from '../../../base/runtime/log.ts';
 import { integerFlag, type Flags } from '../args.ts';
@@ -32,7 +32,7 @@ export async function pauseCommand(flags: Flags, ctx: CliContext): Promise<numbe
     outcome.status === 'fulfilled' ? outcome.value : [],
   );
   if (failures.length > 0) {
-    const undoFailures = await resumeWrites(databases, ctx, { timeoutMs, replicaIds: paused });
+    const undoFailures = await resumeAll(databases, ctx, { timeoutMs, replicaIds: paused });
     throw pauseError(failures, undoFailures);
   }
   ctx.print(
@@ -61,7 +61,7 @@ export async function resumeCommand(flags: Flags, ctx: CliContext): Promise<numb
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 600_000 }) ?? 10_000;
   const databases = resolveDatabases(flags, ctx);
   const replicaIds = databases.replicas.map(({ id }) => id);
-  const failures = await resumeWrites(databases, ctx, { timeoutMs, replicaIds });
+  const failures = await resumeAll(databases, ctx, { timeoutMs, replicaIds });
   if (failures.length > 0) throw new Error(failures.join('\n'));
   ctx.print('Resumed writes on all databases.\n');
   return 0;
@@ -71,18 +71,19 @@ export async function resumeCommand(flags: Flags, ctx: CliContext): Promise<numb
  * Resumes writes on the given replicas and returns one message per failure. The ping first detects a database that has
  * moved in the meantime.
  */
-async function resumeWrites(
+async function resumeAll(
   databases: Databases,
   ctx: CliContext,
   { timeoutMs, replicaIds }: { readonly timeoutMs: number; readonly replicaIds: readonly string[] },
 ): Promise<readonly string[]> {
   const { assembled } = await openDatabases(databases, ctx, timeoutMs);
-  const selected = assembled.cluster.replicas.filter(({ id }) => replicaIds.includes(id));
+  const selected = databases.replicas.filter(({ id }) => replicaIds.includes(id));
   try {
     const outcomes = await Promise.allSettled(
-      selected.map(async (replica) => {
-        await replica.ping(deadlineIn(ctx.clock, timeoutMs));
-        await replica.identityStore.resume(deadlineIn(ctx.clock, timeoutMs));
+      selected.map(async ({ id, url }) => {
+        const replica = assembled.cluster.replicas.find((one) => one.id === id);
+        await replica?.ping(deadlineIn(ctx.clock, timeoutMs));
+        await resumeWrites(url, timeoutMs);
       }),
     );
     return outcomes.flatMap((outcome, index) =>

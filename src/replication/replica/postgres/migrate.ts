@@ -5,14 +5,15 @@ import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import { systemClock } from '../../../base/runtime/clock.ts';
 import type { Log } from '../../../base/runtime/log.ts';
-import { toReplicaError, sessionPoolingAdvice } from './connection/errors.ts';
+import { withBriefLockWaits } from './brief-lock-waits.ts';
+import { isLockConflict, toReplicaError, sessionPoolingAdvice } from './connection/errors.ts';
 import { openSession } from './connection/session.ts';
 
 export interface MigrateOptions {
   /** The replica's name in messages. The URL is never shown, because it contains a password. */
   readonly replica: string;
   readonly log: Log;
-  /** Timeout for connecting, and for waiting while another process migrates. */
+  /** Timeout for connecting, for waiting while another process migrates, and for waiting for a table. */
   readonly timeoutMs: number;
   /** Directory of the SQL files. Default: the package's `migrations/`. */
   readonly directory?: string;
@@ -61,6 +62,8 @@ const lockPollMs = 50;
  * requires. Each statement must be idempotent, because a crash may leave the file partly applied.
  */
 const stepwiseMarker = '-- In steps';
+/** Such a step blocks no request while it waits, and must wait for every older transaction. */
+const concurrentStep = /^(create|drop) index concurrently /m;
 
 /**
  * Applies any missing migrations to one replica and returns their names.
@@ -139,8 +142,9 @@ const createHistoryTable = (record: Migration['record']): string => `
 async function applyMissing(
   client: pg.Client,
   migrations: readonly Migration[],
-  { replica, log }: MigrateOptions,
+  options: MigrateOptions,
 ): Promise<readonly string[]> {
+  const { replica, log } = options;
   // Check before creating: a read-only database may already be fully migrated.
   for (const record of ['migrations', 'additions'] as const) {
     const found = await client.query<{ isNew: boolean }>(
@@ -155,7 +159,7 @@ async function applyMissing(
   );
   const missing = findMissing(migrations, rows, replica);
   for (const migration of missing) {
-    await applyOne(client, migration, replica);
+    await applyOne(client, migration, options);
     log.info({ replica, migration: migration.name }, 'migration applied');
   }
   return missing.map(({ name }) => name);
@@ -199,21 +203,55 @@ function findMissing(
   );
 }
 
-async function applyOne(client: pg.Client, migration: Migration, replica: string): Promise<void> {
-  const { name, sql, checksum, record } = migration;
-  const isTransactional = !sql.startsWith(stepwiseMarker);
+async function applyOne(
+  client: pg.Client,
+  migration: Migration,
+  { replica, timeoutMs }: MigrateOptions,
+): Promise<void> {
   try {
-    if (isTransactional) await client.query('begin');
-    await withRowSecurity(client, async () => {
-      for (const step of isTransactional ? [sql] : sql.split(/;$/m)) await client.query(step);
-    });
-    await client.query(`insert into ${record} (name, checksum) values ($1, $2)`, [name, checksum]);
-    if (isTransactional) await client.query('commit');
+    if (migration.sql.startsWith(stepwiseMarker)) await applyInSteps(client, migration, timeoutMs);
+    else await withBriefLockWaits(client, timeoutMs, () => applyInTransaction(client, migration));
   } catch (error) {
     const { code, message } = error as { code?: string; message: string };
     if (code === undefined) throw error; // A connection error, not an SQL error.
-    throw new MigrationError(`Migration ${name} failed on ${replica}: ${message}.`);
+    const reason = isLockConflict(error)
+      ? `a table stayed in use for ${timeoutMs} ms. Wait until any backup, pg_dump or manual VACUUM ends, and try again`
+      : message;
+    throw new MigrationError(`Migration ${migration.name} failed on ${replica}: ${reason}.`);
   }
+}
+
+async function applyInTransaction(client: pg.Client, migration: Migration): Promise<void> {
+  await client.query('begin');
+  try {
+    await withRowSecurity(client, () => client.query(migration.sql));
+    await recordApplied(client, migration);
+  } catch (error) {
+    if (isLockConflict(error)) await client.query('rollback');
+    throw error;
+  }
+  await client.query('commit');
+}
+
+async function applyInSteps(
+  client: pg.Client,
+  migration: Migration,
+  timeoutMs: number,
+): Promise<void> {
+  await withRowSecurity(client, async () => {
+    for (const step of migration.sql.split(/;$/m)) {
+      if (concurrentStep.test(step)) await client.query(step);
+      else await withBriefLockWaits(client, timeoutMs, () => client.query(step));
+    }
+  });
+  await recordApplied(client, migration);
+}
+
+async function recordApplied(
+  client: pg.Client,
+  { name, checksum, record }: Migration,
+): Promise<void> {
+  await client.query(`insert into ${record} (name, checksum) values ($1, $2)`, [name, checksum]);
 }
 
 /**

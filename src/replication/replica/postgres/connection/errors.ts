@@ -67,6 +67,11 @@ export function isRetryable(error: unknown): boolean {
   return sqlStateOf(error) === '40P01' || sqlStateOf(error) === '40001';
 }
 
+/** Matches a statement that gave up on a lock, or was aborted to end a deadlock. */
+export function isLockConflict(error: unknown): boolean {
+  return sqlStateOf(error) === '55P03' || sqlStateOf(error) === '40P01';
+}
+
 export function sqlStateOf(error: unknown): string | undefined {
   return error instanceof pg.DatabaseError ? error.code : undefined;
 }

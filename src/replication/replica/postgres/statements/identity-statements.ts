@@ -120,11 +120,23 @@ export const remainingWriters: Statement = {
   text: `${writers} and virtualtransaction = any ($1::text[])`,
 };
 
-/** Removes the triggers and the marker that `pauseWrites` installed. */
+/** The advisory lock that serializes pauses and resumptions. It follows that of the migrations. */
+export const pauseLockKey = '31927672937510002';
+
+/**
+ * Undoes `pauseWrites`. Dropping its triggers locks four tables against reads, which would stall behind a dump and can
+ * deadlock with requests. If those locks are not free at once, the triggers stay, and their function is emptied.
+ */
 export const resumeWrites: Statement = {
   name: 'quorate_resume',
   text: `do $$ begin
-    drop function if exists quorate_paused() cascade;
+    perform pg_advisory_xact_lock(${pauseLockKey});
+    begin
+      set local lock_timeout = 50;
+      drop function if exists quorate_paused() cascade;
+    exception when lock_not_available or deadlock_detected then
+      create or replace function quorate_paused() returns trigger language plpgsql as 'begin return new; end';
+    end;
     update replica set paused = null where paused is not null;
   end $$`,
 };
