@@ -235,7 +235,7 @@ describe('a push', () => {
     [
       'takes the name of a field',
       tracker.schema.replace('extra: JSON', 'url: String'),
-      'field Issue.url',
+      "Line 4, column 8: The server's field Issue.url",
     ],
     [
       'removes a model',

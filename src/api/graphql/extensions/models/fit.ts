@@ -27,6 +27,7 @@ import { referencesOf, typesOf, type AddedField, type ModelPart } from './model-
 export interface Misfit {
   /** Such as `Issue.url`. */
   readonly field: string;
+  readonly owner: string;
   /** Completes the sentence "The field …". */
   readonly reason: string;
   /** True if the schema only lacks a type, as that of another application does. */
@@ -49,7 +50,7 @@ export interface TenantApi {
   readonly document: DocumentNode;
 }
 
-type Problem = Omit<Misfit, 'field'>;
+type Problem = Omit<Misfit, 'field' | 'owner'>;
 type Position = 'owner' | 'result' | 'argument';
 
 /** The tenant's own names win, so a deployment cannot break a schema that has been pushed. */
@@ -61,8 +62,9 @@ export function fitModelPart(part: ModelPart, api: TenantApi): Fit {
   for (const added of part.fields) {
     const reached = new Set<GraphQLNamedType>();
     const problem = names.checkOwner(added) ?? names.checkField(added.field, reached);
-    if (problem) misfits.push({ field: `${added.owner}.${added.field.name}`, ...problem });
-    else fields.push({ ...added, owners: names.ownersOf(added.owner) });
+    const { owner } = added;
+    if (problem) misfits.push({ field: `${owner}.${added.field.name}`, owner, ...problem });
+    else fields.push({ ...added, owners: names.ownersOf(owner) });
     if (!problem) for (const type of reached) types.add(type);
   }
   // No field need name the implementations of an interface.

@@ -12,6 +12,8 @@ import { modelPartOf } from './model-part.ts';
 export interface UnfitExtension {
   /** Such as "field Issue.url" or "trigger Comment". */
   readonly name: string;
+  /** The type that has the field or the trigger. */
+  readonly owner: string;
   /** Completes a sentence whose subject is the field or the trigger. */
   readonly reason: string;
   readonly isMissing: boolean;
@@ -30,7 +32,7 @@ export function findUnfit(base: GraphQLSchema, stored: CompiledSchema): readonly
     const hint = similar === undefined ? '' : `. The closest name is ${similar}`;
     const reason = `needs the model ${name}, which the schema lacks${hint}`;
     const isServed = targetsOf(stored, [name]).size > 0;
-    return isServed ? [] : { name: `trigger ${name}`, reason, isMissing: true };
+    return isServed ? [] : { name: `trigger ${name}`, owner: name, reason, isMissing: true };
   });
   if (part.fields.length === 0) return triggers;
   const { compiled } = servedApi('main', base, stored);

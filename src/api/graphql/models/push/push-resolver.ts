@@ -31,13 +31,12 @@ function dependsOnHistory(schema: CompiledSchema | undefined): boolean {
 function checkExtensions(
   base: GraphQLSchema,
   before: CompiledSchema | undefined,
-  after: CompiledSchema,
+  after: { readonly compiled: CompiledSchema; readonly sdl: string },
 ) {
-  const problems = findBroken(base, before ?? noModels, after).map((one) => ({
+  const problems = findBroken(base, before ?? noModels, after.compiled).map((one) => ({
     message: describeUnfit(one),
     hint: "Change the server's code first, and push once it runs. To rename a model, use @renamed.",
-    line: 1,
-    column: 1,
+    ...locateModel(after.sdl, one.owner),
   }));
   if (problems.length > 0) throw schemaRefused(problems);
 }
@@ -62,7 +61,7 @@ export function pushMutations(
       const steps = compileInSteps(sdl, baseSchema(), { allowsEmpty: force, ...earlier });
       const result = await finishInSlices(context.clock, steps);
       if ('problems' in result) throw schemaRefused(result.problems);
-      checkExtensions(baseSchema(), published?.compiled, result.compiled);
+      checkExtensions(baseSchema(), published?.compiled, { compiled: result.compiled, sdl });
       const { warnings } = result;
       // The clients of an existing supergraph may name the types without their prefix.
       const prefixesSubgraph = !published || published.compiled.prefixesSubgraph;
