@@ -4,6 +4,7 @@ import { gql } from '@apollo/client';
 import { afterEach, expect, test } from '@jest/globals';
 import { connect } from '../../packages/client/src/connect.ts';
 import { startTestCluster } from '../support/cluster.ts';
+import { copyRows } from '../support/copy-rows.ts';
 import { Quorate } from '../support/quorate.ts';
 import { startRegionCluster } from '../support/region-cluster.ts';
 import { eventually } from '../support/store.ts';
@@ -34,6 +35,15 @@ function post({ url }, title, token = undefined) {
   const input = { topicId: 't', title };
   const query = 'mutation ($input: CreatePostInput!) { createPost(input: $input) { id } }';
   return mustSend(url, query, { input }, token);
+}
+
+function configure(quorate, name, { replicas }, own = {}) {
+  return quorate.configure(name, {
+    replicas: replicas.map(({ id, url }) => ({ id, url })),
+    signingKeys: ['a signing key for tests, long enough'],
+    listen: { port: 0, host: '127.0.0.1' },
+    ...{ auth, ...own },
+  });
 }
 
 const posts = '{ posts { nodes { label seenTitle } } }';
@@ -75,16 +85,9 @@ test(
     const quorate = new Quorate();
     const [source, target] = [await startTestCluster(), await startTestCluster({ replicas: 1 })];
     cleanups.push(source.stop, target.stop, () => quorate.close());
-    const configure = (name, { replicas }, own) =>
-      quorate.configure(name, {
-        replicas: replicas.map(({ id, url }) => ({ id, url })),
-        signingKeys: ['a signing key for tests, long enough'],
-        listen: { port: 0, host: '127.0.0.1' },
-        ...{ auth, ...own },
-      });
     const [before, after] = [
-      configure('a.json', source),
-      configure('b.json', target, { extensions }),
+      configure(quorate, 'a.json', source),
+      configure(quorate, 'b.json', target, { extensions }),
     ];
     const [first, second] = [await quorate.serve(before), await quorate.serve(after)];
     await pushModels(first, 'QUORUM');
@@ -99,4 +102,51 @@ test(
     );
   },
   3 * waitMs,
+);
+
+test(
+  'triggers continue after a pause, and catch up after all databases have moved',
+  async () => {
+    const quorate = new Quorate();
+    const [source, target] = [await startTestCluster(), await startTestCluster()];
+    cleanups.push(source.stop, target.stop, () => quorate.close());
+    const config = configure(quorate, 'a.json', source, { extensions });
+    async function run(command) {
+      const program = quorate.run([command, '--config', config, '--timeout-ms', '60000']);
+      expect([await program.ended, program.output()]).toEqual([0, expect.any(String)]);
+    }
+    const untilSeen = ({ url }, ...titles) =>
+      until(async () => expect(rowsOf(await mustSend(url, posts))).toEqual(seen(...titles)));
+    // A paused replica is used again only after its next heartbeat.
+    const untilWritable = ({ url }) =>
+      until(() =>
+        mustSend(
+          url,
+          'mutation { upsertTopic(id: "u", input: { name: "" }, consistency: ALL) { id } }',
+        ),
+      );
+
+    const first = await quorate.serve(config);
+    await pushModels(first, 'QUORUM');
+    await post(first, 'a');
+    await run('pause');
+    await run('resume');
+    await untilWritable(first);
+    await post(first, 'b');
+    await untilSeen(first, 'a', 'b');
+    await first.close();
+
+    const withoutTriggers = await quorate.serve(configure(quorate, 'b.json', source));
+    await untilWritable(withoutTriggers);
+    await post(withoutTriggers, 'c');
+    await run('pause');
+    await withoutTriggers.close();
+    await Promise.all(source.replicas.map(({ id, url }) => copyRows(url, target.url(id))));
+
+    const moved = await quorate.serve(configure(quorate, 'c.json', target, { extensions }));
+    await untilWritable(moved);
+    await post(moved, 'd');
+    await untilSeen(moved, 'a', 'b', 'c', 'd');
+  },
+  4 * waitMs,
 );
