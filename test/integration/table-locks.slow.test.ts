@@ -86,6 +86,13 @@ describe('a pause', () => {
   });
 });
 
+test('a pause is refused while the marker of a finished move remains', async () => {
+  await pauseWrites(url, patienceMs);
+  expect(await pauseWrites(url, patienceMs)).toBe(false);
+  await queryOnce(url, 'update replica set incarnation = gen_random_uuid()');
+  await expect(pauseWrites(url, patienceMs)).rejects.toThrow('run "quorate resume" first');
+});
+
 describe('a resumption', () => {
   const resume = () => resumeWrites(url, patienceMs);
   const state = async () => ({
@@ -116,6 +123,24 @@ describe('a resumption', () => {
     expect(await state()).toEqual(resumed);
   });
 
+  test("works for the tables' owner after a superuser's pause, and then for any role", async () => {
+    const [owner, other] = ['owner', 'other'].map((name) => `${name}${databases}`);
+    const as = (username) => Object.assign(new URL(url), { username, password: 'p' }).href;
+    await queryOnce(
+      url,
+      `create role ${owner} login password 'p'; create role ${other} login password 'p';
+       grant create on schema public to ${owner}; grant select, update on replica to ${other};
+       ${[...tables, 'replica'].map((table) => `alter table ${table} owner to ${owner};`).join('')}`,
+    );
+    await pauseWrites(url, patienceMs);
+    await begin('select from cells');
+    await expect(resumeWrites(as(other), patienceMs)).rejects.toThrow(/denied|must be owner/);
+    await resumeWrites(as(owner), patienceMs);
+    await resumeWrites(as(other), patienceMs);
+    expect(await state()).toEqual(resumed);
+    expect(await pauseWrites(as(owner), patienceMs)).toBe(true);
+  });
+
   test('leaves no trigger in a database that nobody is reading', async () => {
     await pauseWrites(url, patienceMs);
     await resume();
@@ -144,24 +169,49 @@ describe.each([
   test('names the cause if the backup outlasts it', async () => {
     add(addColumn);
     await begin('select from cells');
-    await expect(runMigrations(2_000)).rejects.toThrow(
-      'Migration 9001_new.sql failed on r: a table stayed in use for 2000 ms. Wait until any backup, pg_dump or manual VACUUM ends, and try again.',
+    await expect(runMigrations(5_000)).rejects.toThrow(
+      'Migration 9001_new.sql failed on r: a table stayed in use for 5000 ms. Wait until any backup, pg_dump, manual VACUUM or long query ends, and try again.',
     );
   });
 
-  test('interrupts an autovacuum', async () => {
+  test('outlasts slow queries that overlap', async () => {
+    add(addColumn);
+    let isDone = false;
+    const readers = [1, 1.1, 1.2].map(async (seconds) => {
+      const reader = await begin('commit');
+      while (!isDone) await reader.query(`select pg_sleep(${seconds}), (select 1 from cells)`);
+    });
+    const sleepers = `select from pg_stat_activity where wait_event = 'PgSleep'`;
+    await eventually(
+      async () => expect(await queryOnce(url, sleepers)).toHaveLength(3),
+      patienceMs,
+    );
+    const outcome = await outcomeOf(runMigrations());
+    isDone = true;
+    await Promise.all(readers);
+    expect(outcome).toBe('done');
+  });
+
+  test.each([
+    ['a table', '', 'oid'],
+    ['the large values of a table', 'toast.', 'reltoastrelid'],
+  ])('interrupts an autovacuum of %s', async (_name, scope, column) => {
     await queryOnce(
       url,
-      `create table slow with (autovacuum_vacuum_cost_delay = 100, autovacuum_vacuum_cost_limit = 1)
-       as select generate_series(1, 300000) as n`,
+      `create table slow (value text) with (
+         ${scope}autovacuum_vacuum_cost_delay = 100, ${scope}autovacuum_vacuum_cost_limit = 1,
+         ${scope && 'autovacuum_enabled = off,'} toast.autovacuum_enabled = ${scope !== ''});
+       alter table slow alter value set storage ${scope ? 'external' : 'plain'};
+       insert into slow select repeat('x', 5000) from generate_series(1, 2000)`,
     );
     await queryOnce(url, 'alter system set autovacuum_naptime = 1');
     await queryOnce(url, 'select pg_reload_conf()');
-    const vacuums = `select from pg_locks where relation = 'slow'::regclass and mode = 'ShareUpdateExclusiveLock'`;
+    const vacuums = `select from pg_locks where mode = 'ShareUpdateExclusiveLock'
+      and relation = (select ${column} from pg_class where relname = 'slow')`;
     await eventually(async () => expect(await queryOnce(url, vacuums)).toHaveLength(1), patienceMs);
     await queryOnce(url, 'alter system reset autovacuum_naptime');
     await queryOnce(url, 'select pg_reload_conf()');
-    add('alter table slow add column if not exists extra int, set (autovacuum_enabled = off);');
+    add('alter table slow set (autovacuum_enabled = off, toast.autovacuum_enabled = off);');
     expect(await runMigrations()).toEqual(['9001_new.sql']);
   });
 });

@@ -63,7 +63,7 @@ const lockPollMs = 50;
  */
 const stepwiseMarker = '-- In steps';
 /** Such a step blocks no request while it waits, and must wait for every older transaction. */
-const concurrentStep = /^(create|drop) index concurrently /m;
+const concurrentStep = /^(?:(?!--).)*\bconcurrently\b/im;
 
 /**
  * Applies any missing migrations to one replica and returns their names.
@@ -215,7 +215,7 @@ async function applyOne(
     const { code, message } = error as { code?: string; message: string };
     if (code === undefined) throw error; // A connection error, not an SQL error.
     const reason = isLockConflict(error)
-      ? `a table stayed in use for ${timeoutMs} ms. Wait until any backup, pg_dump or manual VACUUM ends, and try again`
+      ? `a table stayed in use for ${timeoutMs} ms. Wait until any backup, pg_dump, manual VACUUM or long query ends, and try again`
       : message;
     throw new MigrationError(`Migration ${migration.name} failed on ${replica}: ${reason}.`);
   }

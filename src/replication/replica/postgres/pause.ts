@@ -27,6 +27,11 @@ const barrier = [
      raise exception 'writes are paused until the database is moved or "quorate resume" is run'
        using errcode = 'read_only_sql_transaction';
    end $$`,
+  // The owner of the tables must be able to replace the function, whichever role has paused.
+  `do $$ begin
+     execute format('alter function quorate_paused() owner to %s', (select relowner::regrole from pg_class where oid = 'cells'::regclass));
+   exception when insufficient_privilege then null;
+   end $$`,
   ...pausedTables.map(
     (table) =>
       `create or replace trigger quorate_paused before insert or update or delete or truncate on ${table}
@@ -44,15 +49,18 @@ export function pauseWrites(url: string, timeoutMs: number): Promise<boolean> {
   return withSession(url, timeoutMs, async (client) => {
     await client.query('begin');
     await client.query(`select pg_advisory_xact_lock(${pauseLockKey}); ${lockTables}`);
-    const { rows } = await client.query<{ state: string; paused: string | null }>(
-      'select state, paused from replica',
+    const { rows } = await client.query<{ state: string; isPaused: boolean | null }>(
+      'select state, paused = incarnation as "isPaused" from replica',
     );
     const [row] = rows;
     if (row?.state !== 'admitted')
       throw new Error(
         'the replica is not admitted yet; wait until "quorate status" shows it as UP',
       );
-    if (row.paused !== null) return false;
+    // A gateway would remove the marker of another incarnation, and with it this pause.
+    if (row.isPaused === false)
+      throw new Error('the pause before its move has not ended; run "quorate resume" first');
+    if (row.isPaused) return false;
     for (const statement of barrier) await client.query(statement);
     await client.query('commit');
     return true;

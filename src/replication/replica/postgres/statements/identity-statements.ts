@@ -134,8 +134,10 @@ export const resumeWrites: Statement = {
     begin
       set local lock_timeout = 50;
       drop function if exists quorate_paused() cascade;
-    exception when lock_not_available or deadlock_detected then
-      create or replace function quorate_paused() returns trigger language plpgsql as 'begin return new; end';
+    exception when lock_not_available or deadlock_detected or insufficient_privilege then
+      if exists (select from replica where paused is not null) then
+        create or replace function quorate_paused() returns trigger language plpgsql as 'begin return new; end';
+      end if;
     end;
     update replica set paused = null where paused is not null;
   end $$`,
