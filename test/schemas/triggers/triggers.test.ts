@@ -1,7 +1,5 @@
-import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { GraphQLError } from 'graphql';
-import { StoreError } from '../../../src/base/errors.ts';
-import { SessionManager } from '../../../src/data/service/sessions/session-manager.ts';
 import { admin } from '../../graphql/models/push/support.ts';
 import { doNothing, hang, many, posts, withTriggers } from './support.ts';
 
@@ -116,38 +114,59 @@ test('a CAUSAL write of a handler depends on its record, and on none that was re
 });
 
 describe('a record with more dependencies than fit in a token', () => {
-  afterEach(() => jest.restoreAllMocks());
-
-  function expectOneCall(Post, beforeCall = doNothing) {
+  /** Writes the record "a" from twelve full sessions. `isOutOfReach` drops all calls for its dependencies. */
+  function withRecord(Post, { isOutOfReach }, check) {
     const body = async (site) => {
       await site.deploy({});
       const put = (keyspace, key, session) =>
         site
           .at()
           .store.put({ tenant: 't' }, { keyspace, key, value: '{}' }, { level: 'CAUSAL', session });
+      const dependencies = new Set();
       for (let writer = 0; writer < 12; writer += 1) {
         let session;
-        for (let at = 0; at < 8; at += 1)
-          ({ session } = await put('Copy', `${writer}-${at}-`.padEnd(500, 'x'), session));
+        for (let at = 0; at < 8; at += 1) {
+          const key = `${writer}-${at}-`.padEnd(500, 'x');
+          dependencies.add(key);
+          ({ session } = await put('Copy', key, session));
+        }
         await put('Post', 'a', session);
       }
-      beforeCall();
+      site.world.network.isBlocked = (_process, key) => isOutOfReach && dependencies.has(key);
       await site.deploy({ Post });
       await site.settle(20_000);
-      expect([site.calls.length, await site.jobs()]).toEqual([1, []]);
+      await check(site);
     };
     return withTriggers({ Post }, body, { sdl: posts('@model(conflicts: SIBLINGS)') });
   }
 
-  test('lets its handler use the store', () =>
-    expectOneCall((_change, { models }) => models.Copy.upsert('done', {})));
+  const expectOneCall = async (site) =>
+    expect([site.calls.length, await site.jobs()]).toEqual([1, []]);
+  const useStore = ({ id }, { models }) => id === 'a' && models.Copy.upsert('done', {});
 
-  test('reaches its handler while they cannot be brought to a majority', () =>
-    expectOneCall(doNothing, () =>
-      jest
-        .spyOn(SessionManager.prototype, 'fitToken')
-        .mockRejectedValue(new StoreError('SESSION_UNSATISFIED', 'A replica is down.')),
-    ));
+  test('lets its handler use the store', () =>
+    withRecord(useStore, { isOutOfReach: false }, expectOneCall));
+
+  test('reaches its handler while they are out of reach', () =>
+    withRecord((_change, { models }) => models, { isOutOfReach: true }, expectOneCall));
+
+  test('fails with the real cause while they are out of reach, and recovers', () =>
+    withRecord(useStore, { isOutOfReach: true }, async (site) => {
+      const [{ obstacle }] = await site.jobs();
+      expect(JSON.stringify(obstacle)).toMatch(/QUORUM_UNAVAILABLE|SESSION_UNSATISFIED|TIMEOUT/);
+      site.world.network.isBlocked = () => false;
+      await site.settle(60_000);
+      expect(await site.jobs()).toEqual([]);
+    }));
+
+  test('holds up no other record while they are out of reach', () =>
+    withRecord(useStore, { isOutOfReach: true }, async (site) => {
+      for (let at = 0; at < 40; at += 1) {
+        await site.put(`other-${at}`, 'x');
+        await site.settle(1_000);
+        expect(site.calls.map(({ id }) => id)).toContain(`other-${at}`);
+      }
+    }));
 });
 
 test('a model without a trigger causes no reads', () =>

@@ -95,11 +95,18 @@ function storeOf(services: Services, call: TriggerCall): QuorateStore {
   const principal = tenantPrincipal(call.entry.keyspace.tenant);
   const write: Store['write'] = (own, request) =>
     call.write((onWriteId) => services.store.write({ ...own, onWriteId }, request));
+  let session: string | undefined;
   const request = createRequestContext(
     { ...services, store: toStore({ ...services.store, write }) },
     {
       ...{ principal, transport: 'http', variablesSource: () => undefined },
-      preferences: { session: call.session(), isNoCache: true },
+      preferences: {
+        isNoCache: true,
+        // A failure belongs to the store call that needs the token.
+        get session() {
+          return (session ??= call.session());
+        },
+      },
     },
   );
   return createStore(new RequestScope(request, principal, call.signal()));

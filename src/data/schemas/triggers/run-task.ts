@@ -12,7 +12,7 @@ import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { detachedVector } from '../../service/cache/sizes.ts';
-import { signSessionForEntry } from '../../service/sessions/session-token.ts';
+import { signSessionForEntry, tokenLimits } from '../../service/sessions/session-token.ts';
 import type { Signer } from '../../service/signing/signer.ts';
 import type { Entry, Store } from '../../service/store.ts';
 import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
@@ -93,29 +93,49 @@ export async function readRecords(
   const results = await store
     .getEach({ tenant }, { keyspace: name, keys, omitSession: true }, options, uncached)
     .catch(unlessUnexpected);
-  const withSession = async (key: string, at: number): Promise<RecordRead | undefined> => {
+  return keys.map((_key, at) => {
     const result = results?.[at];
     if (!result || result instanceof Error) return undefined;
     const { entry, receipt } = result;
-    const read = { entry, receipt, session: () => signSessionForEntry(signer, tenant, entry) };
-    if (entry.cell.siblings.filter(({ dependencies }) => dependencies?.length).length <= 1)
-      return read;
-    // The dependencies of several versions may not fit in one token. A read of this key alone makes them fit, unless
-    // they are out of reach, which must not keep the record from its handler.
-    const own = await store
-      .get({ tenant }, { keyspace: name, key }, options, uncached)
-      .catch(unlessUnexpected);
-    return own ? { entry: own.entry, receipt: own.receipt, session: () => own.session } : read;
-  };
-  const reads = await Promise.all(keys.map(withSession));
-  return reads.map((read) => (read?.entry.keyspace.storageName === storageName ? read : undefined));
+    if (entry.keyspace.storageName !== storageName) return undefined;
+    return { entry, receipt, session: () => signSessionForEntry(signer, tenant, entry) };
+  });
+}
+
+/**
+ * The dependencies of several versions may not fit in one token, and a read of that record alone makes them fit. If
+ * they are out of reach, the record still gets to its handler, whose store calls then fail for that reason.
+ */
+async function withFittedToken(
+  { store }: RunDeps,
+  read: RecordRead | undefined,
+  level: 'QUORUM' | 'ALL',
+): Promise<RecordRead | undefined> {
+  if (!read || read.entry.cell.siblings.filter((one) => one.dependencies?.length).length <= 1)
+    return read;
+  const { keyspace, key } = read.entry;
+  const { tenant, name, storageName } = keyspace;
+  try {
+    const options = readOptions(keyspace, level);
+    const own = await store.get({ tenant }, { keyspace: name, key }, options, uncached);
+    if (own.entry.keyspace.storageName !== storageName) return undefined;
+    return { entry: own.entry, receipt: own.receipt, session: () => own.session };
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    const session = (): string => {
+      const token = read.session();
+      if (token.length > tokenLimits.bytes) throw error;
+      return token;
+    };
+    return { ...read, session };
+  }
 }
 
 export async function runTask(
   deps: RunDeps,
   subject: Subject,
   task: Task,
-  read: RecordRead | undefined,
+  batchRead: RecordRead | undefined,
 ): Promise<Outcome> {
   const { clock, random } = deps.coordinator;
   const { keyspace } = subject;
@@ -123,6 +143,7 @@ export async function runTask(
     const dueMs = clock.monotonicMs() + backoffMs(rereadBackoff, task.rereads, random);
     return { ...done, rereads: task.rereads + 1, dueMs };
   };
+  const read = await withFittedToken(deps, batchRead, 'QUORUM');
   const isBehind = read !== undefined && !hasWrites(keyspace, pastOf(read.entry.cell), task.seen);
   // The write is usually still on its way to the other replicas.
   if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
@@ -171,7 +192,8 @@ async function readFromAll(deps: RunDeps, keyspace: Keyspace, key: string) {
     () => true,
     unlessUnexpected,
   );
-  return isDelivered ? (await readRecords(deps, keyspace, [key], 'ALL'))[0] : undefined;
+  const [read] = isDelivered ? await readRecords(deps, keyspace, [key], 'ALL') : [];
+  return withFittedToken(deps, read, 'ALL');
 }
 
 /** Returns undefined if this state of the record needs no call. */

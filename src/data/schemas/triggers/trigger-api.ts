@@ -10,7 +10,7 @@ export interface Target {
 }
 
 export interface RecordRead extends Omit<EntryResult, 'session'> {
-  /** Returns the token of a session that has read only the entry. */
+  /** Returns the token of a session that has read only the entry. Throws if its dependencies are out of reach. */
   readonly session: () => string;
 }
 
