@@ -1,19 +1,12 @@
-import {
-  getOperationAST,
-  GraphQLError,
-  type DocumentNode,
-  type ExecutionArgs,
-  type ExecutionResult,
-} from 'graphql';
+import { getOperationAST, type ExecutionResult } from 'graphql';
 import type { SubscribePayload } from 'graphql-ws';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { derive } from '../../graphql/derived/derive.ts';
+import { resolvesIds, type DocumentPolicy } from '../../graphql/documents/document-admission.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Engine, Selection } from '../../graphql/engine.ts';
 import { memberAt, rootSource } from '../../../base/json/source.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
-import { createResultStream } from '../../graphql/execution/result-stream.ts';
-import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';
 import { parsePreferences } from '../../graphql/preferences.ts';
 import {
   createRequestContext,
@@ -24,20 +17,25 @@ import {
 import { responseSession } from '../../graphql/resolvers/sessions.ts';
 import { estimateParseOverhead } from '../../../security/quotas/parse-overhead.ts';
 import { apiAt, pathOf } from '../api-paths.ts';
-import { hostedOperationOf, hostOperation, withRequestVariable } from '../yoga/hosted-operation.ts';
-import { withLateErrors } from '../yoga/late-errors.ts';
-import { deriveParams, type TenantSchemas } from '../yoga/tenant-schemas.ts';
+import type { TenantSchemas } from '../yoga/tenant-schemas.ts';
 import type { QuorateYoga } from '../yoga/yoga.ts';
-import { getConnectionParam, getString, type Connection } from './operation.ts';
+import {
+  getConnectionParam,
+  getString,
+  unknownOperationError,
+  type Connection,
+} from './operation.ts';
 import { prepareFollow } from './prepare-follow.ts';
-import type { Message, Prepared, PreparedOperation } from './prepared.ts';
+import type { Message, Prepared } from './prepared.ts';
+import { runInYoga } from './run-in-yoga.ts';
 
 export interface OperationDeps {
   readonly engine: Engine;
   readonly services: Services;
   readonly yoga: QuorateYoga;
   readonly tenantSchemas: TenantSchemas;
-  /** If set, operations run through Yoga's Envelop hooks. */
+  readonly documents?: DocumentPolicy | undefined;
+  /** If set, operations run through Yoga's hooks. */
   readonly extensions?: unknown;
 }
 
@@ -60,8 +58,9 @@ export function prepareOperation(
       'UNAUTHENTICATED',
       'Connection is not initialized. Send "connection_init" first.',
     );
-  const source = deps.engine.admit(payload, principal);
-  if (source === undefined) throw badInput('Request must include a "query".', 'query');
+  const isLeftToPlugins =
+    Boolean(deps.extensions) && !payload.query && !resolvesIds(deps.documents);
+  const source = isLeftToPlugins ? undefined : deps.engine.admit(payload, principal);
   const header = (name: string): string | undefined =>
     getConnectionParam(connectionParams, name) ?? getString(request.headers, name);
   const options: RequestOptions = {
@@ -73,11 +72,12 @@ export function prepareOperation(
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),
   };
   const api = apiAt(pathOf(request.url), deps.yoga.graphqlEndpoint);
-  const prepareOne = (one: Message) =>
-    deps.extensions
-      ? prepareInYoga(one, { connectionParams, req: request }, deps)
-      : prepareInEngine(one, deps);
+  const socket = { connectionParams, req: request };
   const follow = options.preferences.quorate?.follow;
+  if (isLeftToPlugins && !follow) return runInYoga({ source, payload, options, api }, socket, deps);
+  if (source === undefined) throw badInput('Request must include a "query".', 'query');
+  const prepareOne = (one: Message) =>
+    deps.extensions ? runInYoga(one, socket, deps) : prepareInEngine(one, deps);
   const prepare = () =>
     follow
       ? prepareFollow({ source, payload, options, api }, follow, { ...deps, prepareOne })
@@ -105,9 +105,7 @@ function waitToParse(
 function checkOperationName(prepared: Prepared, payload: SubscribePayload): Prepared {
   if ('errors' in prepared || getOperationAST(prepared.document, payload.operationName))
     return prepared;
-  throw new GraphQLError(
-    'Cannot determine which operation to run. Set "operationName" to an operation in the document.',
-  );
+  throw unknownOperationError();
 }
 
 function prepareInEngine(
@@ -134,63 +132,6 @@ function prepareInEngine(
     preferences: options.preferences,
   });
   return selection instanceof Promise ? selection.then(prepare) : prepare(selection);
-}
-
-/** The context has the same members as in Yoga's own recipe for graphql-ws, which plugins expect. */
-function prepareInYoga(
-  { source, payload, options, api }: Message,
-  connection: object,
-  deps: OperationDeps,
-): Prepared | Promise<Prepared> {
-  const context = { ...connection, params: { ...payload, query: source } };
-  hostOperation(context, { ...options, api }, deps);
-  const prepare = () => {
-    context.params = deriveParams(context, context.params);
-    return prepareWithHooks(context, withRequestVariable(context.params, api), deps);
-  };
-  return deps.tenantSchemas.select(context, source)?.then(prepare) ?? prepare();
-}
-
-function prepareWithHooks(
-  context: object,
-  { query, operationName, variables: variableValues }: SubscribePayload,
-  deps: OperationDeps,
-): Prepared {
-  const { end } = hostedOperationOf(context);
-  const { schema, ...hooks } = deps.yoga.getEnveloped(context) as Enveloped;
-  const document = hooks.parse(query);
-  const errors = hooks.validate(schema, document);
-  if (errors.length > 0) return { errors };
-  const toErrorResult = (error: unknown) => ({ errors: [deps.engine.publicError(error)] });
-  const run = async (step: 'execute' | 'subscribe') => {
-    const contextValue = await hooks.contextFactory();
-    return hooks[step]({ schema, document, operationName, variableValues, contextValue });
-  };
-  const start = async (step: 'execute' | 'subscribe') => {
-    const result = await run(step).catch(toErrorResult);
-    if (Symbol.asyncIterator in result) {
-      const streamHooks = { mapResult: (next: ExecutionResult) => next, toErrorResult, onEnd: end };
-      return createResultStream(result[Symbol.asyncIterator](), streamHooks);
-    }
-    end();
-    const final = withLateErrors(result, context, deps.engine);
-    return addSession(final, requestContextOf(context as HostContext));
-  };
-  return {
-    document,
-    execute: () => start('execute') as Promise<ExecutionResult>,
-    subscribe: () => start('subscribe'),
-  };
-}
-
-/** Envelop types these functions as `any`. */
-interface Enveloped {
-  readonly schema: Engine['schema'];
-  readonly parse: (source: string) => DocumentNode;
-  readonly validate: (schema: Engine['schema'], document: DocumentNode) => readonly GraphQLError[];
-  readonly contextFactory: () => unknown;
-  readonly execute: (args: ExecutionArgs) => ReturnType<PreparedOperation['subscribe']>;
-  readonly subscribe: (args: ExecutionArgs) => ReturnType<PreparedOperation['subscribe']>;
 }
 
 /** WebSocket results have no headers, so the session token goes in `extensions`. */

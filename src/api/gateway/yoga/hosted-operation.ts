@@ -1,5 +1,4 @@
 import type { DocumentNode } from 'graphql';
-import { badInput } from '../../../base/errors.ts';
 import type { Api, Selection } from '../../graphql/engine.ts';
 import type { ResultStream } from '../../graphql/execution/result-stream.ts';
 import { createQuorateContext } from '../../graphql/extensions/create-context.ts';
@@ -57,39 +56,11 @@ export function hostOperation(
   return operation;
 }
 
-/** It is not a GraphQL name, so no operation can declare it. */
-const requestVariable = 'quorate:api';
-
 export interface Params {
   readonly query?: string;
   readonly operationName?: string | null | undefined;
   readonly variables?: Variables | null | undefined;
   readonly extensions?: Variables | null | undefined;
-}
-
-/**
- * Adds the endpoint and `extensions.quorate` to the variables that plugins see. A response cache identifies an operation
- * by its text and variables, and would otherwise return the result of `/graphql` at `/app/graphql`. A caller's own value
- * is replaced, so that it cannot fill the cache for other requests.
- */
-export function withRequestVariable<P extends Params>(params: P, api: Api): P {
-  const extension = params.extensions?.['quorate'];
-  if (api === 'main' && !extension && !params.variables?.[requestVariable]) return params;
-  const value = extension ? `${api} ${textOf(extension)}` : api;
-  return { ...params, variables: { ...params.variables, [requestVariable]: value } };
-}
-
-function textOf(extension: unknown): string {
-  try {
-    return JSON.stringify(extension);
-  } catch {
-    throw badInput('Extension "quorate" is nested too deeply.', 'extensions.quorate');
-  }
-}
-
-export function withoutRequestVariable(variables: Variables): Variables {
-  if (!(requestVariable in variables)) return variables;
-  return Object.fromEntries(Object.entries(variables).filter(([name]) => name !== requestVariable));
 }
 
 export function hostedOperationOf(context: unknown): HostedOperation {

@@ -14,11 +14,14 @@ import { ruleOfField, type Field } from '../../graphql/field-rules.ts';
 import { selectedModels } from '../../graphql/models/selected-models.ts';
 import { namedKeyspaces } from '../../graphql/named-keyspaces.ts';
 import { hostedOperationOf } from './hosted-operation.ts';
+import { needsOwnResponse } from './request-variable.ts';
 
 /** The members in which Envelop's response cache looks for an entity. It adds the first to every selection set. */
 const [typeKey, idKey] = ['__responseCacheTypeName', '__responseCacheId'];
 /** It is not a GraphQL name, so no field can have it. */
 const tagsKey = 'quorate:cache-tags';
+/** The cache gives this name a TTL of 0, so that it does not store introspection. */
+const unstoredTag = { [typeKey]: 'Query.__schema' };
 
 /**
  * Lets Envelop's response cache invalidate typed queries. The cache drops the responses that share an entity with a
@@ -59,10 +62,14 @@ function tagsOf(args: ExecutionArgs): readonly object[] {
   const operation = getOperationAST(document, operationName);
   const root = operation && schema.getRootType(operation.operation);
   if (!root) return [];
-  const { tenant } = requestContextOf(contextValue as HostContext).principal;
+  const { principal, preferences } = requestContextOf(contextValue as HostContext);
+  const { tenant } = principal;
   const tag = (type: string, id = tenant): object => ({ [typeKey]: type, [idKey]: id });
   const genericTag = (keyspace: string): object => tag('__Keyspace', `${tenant}/${keyspace}`);
   const isWrite = operation.operation === OperationTypeNode.MUTATION;
+  const hosted = hostedOperationOf(contextValue);
+  // No other request would find this response.
+  if (!isWrite && needsOwnResponse(hosted.parsed?.source ?? '', preferences)) return [unstoredTag];
   const definitions = operation.variableDefinitions ?? [];
   const { coerced } = getVariableValues(schema, definitions, args.variableValues ?? {});
   const tags = rootFieldsOf(document, operation).flatMap((node) => {
@@ -77,7 +84,7 @@ function tagsOf(args: ExecutionArgs): readonly object[] {
     const keyspaces = values ? namedKeyspaces(rule.keyspace, values) : [];
     return keyspaces.map((keyspace) => (isWrite ? tag(keyspace) : genericTag(keyspace)));
   });
-  const served = isWrite ? undefined : hostedOperationOf(contextValue).models?.served;
+  const served = isWrite ? undefined : hosted.models?.served;
   const models = served ? selectedModels(args, served.compiled.models) : [];
   return models.length > 0 ? [...tags, tag('__Tenant'), ...models.map((name) => tag(name))] : tags;
 }

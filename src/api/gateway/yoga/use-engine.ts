@@ -19,11 +19,8 @@ import { selectMediaType } from '../graphql-http/accept.ts';
 import { notAcceptableError } from '../graphql-http/admission.ts';
 import type { YogaDeps } from './deps.ts';
 import { exchangeKey, type Exchange, type HttpContext } from './exchange.ts';
-import {
-  findHostedOperation,
-  hostedOperationOf,
-  withoutRequestVariable,
-} from './hosted-operation.ts';
+import { findHostedOperation, hostedOperationOf } from './hosted-operation.ts';
+import { withoutRequestVariable } from './request-variable.ts';
 
 const requestOf = (context: unknown) => requestContextOf(context as HostContext);
 

@@ -32,7 +32,8 @@ export function useResponses(deps: YogaDeps): Plugin {
       if (result.data && session && !findHostedOperation(context)?.variables)
         request.outgoing.sessions = [session];
       const { header, extension } = responseSession(request);
-      exchangeOf(context).session = header;
+      const exchange = (context as HttpContext)[exchangeKey];
+      if (exchange) exchange.session = header;
       payload.setResult(withSession(result, extension));
     },
     onResultProcess(payload) {
