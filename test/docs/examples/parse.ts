@@ -16,7 +16,7 @@ export interface Example {
 const runnableLanguages = ['graphql', 'sh', 'console', 'python', 'js'];
 const dataLanguages = ['json', 'text', 'yaml', 'csv', 'jsonl', 'mermaid', 'http', 'sql', 'ini'];
 const directives = [
-  ...['', 'skip', 'file', 'fails', 'data', 'variables'],
+  ...['', 'skip', 'file', 'append', 'fails', 'data', 'variables'],
   ...['terminal', 'background', 'background-output', 'hidden'],
   ...['settings', 'extensions'],
 ];
@@ -55,9 +55,14 @@ export function parseExamples(markdown: string): Example[] {
     if (previous && isOutput(block)) previous.expected = block.code;
     const isRun =
       runnableLanguages.includes(language) && !['skip', 'extensions'].includes(block.directive);
-    if (isRun || ['file', 'background-output', 'settings', 'extensions'].includes(block.directive))
+    const isSaved = ['file', 'append'].includes(block.directive);
+    if (
+      isRun ||
+      isSaved ||
+      ['background-output', 'settings', 'extensions'].includes(block.directive)
+    )
       examples.push(block);
-    const hasOutput = language !== 'console' && !['file', 'background'].includes(block.directive);
+    const hasOutput = language !== 'console' && !isSaved && block.directive !== 'background';
     previous = isRun && hasOutput ? block : undefined;
   }
   return examples;
@@ -74,7 +79,7 @@ function validate({ line, language, directive, argument }: Example, previous?: E
   if (!directives.includes(directive)) fail(`unknown directive "${directive}"`);
   if (directive === 'variables' && previous?.language !== 'graphql')
     fail('variables must follow a graphql block');
-  if (directive === 'skip' || directive === 'file') {
+  if (['skip', 'file', 'append'].includes(directive)) {
     if (argument === '') fail(`"${directive}" needs an argument`);
   } else if (
     directive !== 'extensions' &&

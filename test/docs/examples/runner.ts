@@ -108,6 +108,8 @@ class Runner {
     const code = this.#substitute(example.code);
     if (directive === 'file' || directive === 'extensions')
       return this.#write(`work/${argument}`, code);
+    if (directive === 'append')
+      return fs.appendFileSync(join(this.#root, 'work', argument), `\n${code}`);
     if (directive === 'background') return this.#startBackground(code);
     if (directive === 'background-output') return this.#checkBackground(example.code);
     if (language === 'graphql') return this.#runGraphql(code, example);
