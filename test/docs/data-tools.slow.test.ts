@@ -6,7 +6,9 @@ import { runAt } from '../support/command.ts';
 import { send, startMemoryEdge, type MemoryEdge } from '../support/edge.ts';
 import { openOverMemory } from '../support/over-memory.ts';
 
-const page = readFileSync(new URL('../../docs/guides/command-line.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../docs/guides/command-line.md', import.meta.url), 'utf8');
+// The examples before this section need a schema file. `examples.slow.test.ts` runs those.
+const page = guide.slice(guide.indexOf('## Keys and values'));
 
 /** The commands in the page's console blocks, with their documented output. */
 const examples = [...page.matchAll(/^```console\n([^]*?)^```$/gm)]

@@ -25,10 +25,10 @@ afterAll(async () => {
 });
 
 /** Saves a guide's `<!-- test: file NAME -->` blocks, pointed at the test gateway, and returns the guide's text. */
-function extractFiles(guide: string): string {
+function extractFiles(guide: string, { origin } = edge): string {
   const markdown = readFileSync(join(root, 'docs/guides', guide), 'utf8');
   for (const [, name, code] of markdown.matchAll(/<!-- test: file (\S+) -->\s+```\w+\n(.*?)```/gs))
-    writeFileSync(join(directory, name!), code!.replaceAll('http://127.0.0.1:4000', edge.origin));
+    writeFileSync(join(directory, name!), code!.replaceAll('http://127.0.0.1:4000', origin));
   return markdown;
 }
 
@@ -94,9 +94,21 @@ async function storedValues(key: string): Promise<unknown[]> {
   return data.get.entry.current.siblings.map(({ value }) => value);
 }
 
-test('the Apollo guide’s example prints the documented output', async () => {
-  const [, expected] = /```text\n(.*?)```/s.exec(extractFiles('apollo.md')) ?? [];
-  expect(await runInNode("import './main.mjs';")).toBe(expected);
+test('the Apollo guide’s examples print the documented output', async () => {
+  // Another guide pushes a different schema to the shared gateway.
+  const own = await startRealEdge({}, { shared: true });
+  try {
+    const guide = extractFiles('apollo.md', own);
+    const sdl = JSON.stringify(readExtracted('schema.graphql'));
+    await send(own, `mutation { pushSchema(sdl: ${sdl}) { version } }`);
+    const printed = [
+      await runInNode("import './todos.mjs';"),
+      await runInNode("import './main.mjs';"),
+    ];
+    expect(printed).toEqual([...guide.matchAll(/```text\n(.*?)```/gs)].map(([, text]) => text));
+  } finally {
+    await own.close();
+  }
 });
 
 test('the Apollo guide’s custom client reaches the gateway', async () => {
