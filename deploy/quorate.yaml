@@ -93,6 +93,7 @@ auth:
   apiKeys:
     - tenant: shop
       # printf %s "$KEY" | sha256sum. This is the hash of "example": replace it.
+      # Or give the key itself, as in `secret: ${SHOP_API_KEY}`.
       secretHash: 50d858e0985ecc7f60418aaf0cc5ab587f42c2570a884095a9e8ccacd0f6545c
       role: WRITER # USER, READER, WRITER, ADMIN (manages keyspaces) or OPERATOR (manages the cluster)
       keyspaces: [carts, shop-*] # default: all of the tenant's keyspaces; not allowed for OPERATOR

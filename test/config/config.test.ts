@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import {
@@ -54,6 +55,18 @@ describe('a configuration', () => {
     expect(config.replicas[0]).toEqual({ id: 'a', url: 'postgres://u:secret@h/db', zone: 'z1' });
     expect(config.signingKeys).toEqual([key]);
     expect(config.cors.origins).toEqual(['https://${literal}']);
+  });
+
+  test.each([
+    ['OPERATOR', `${key}\n`, key],
+    ['ADMIN', '0123456789'.repeat(4), '0123456789'.repeat(4)],
+    ['USER', 'visitor', 'visitor'],
+  ])('keeps only the hash of the secret of a key with the role %s', (role, KEY, secret) => {
+    const auth = { apiKeys: [{ tenant: 't', role, secret: '${KEY}' }] };
+    const config = parseConfig(JSON.stringify({ ...minimal, auth }), 'quorate.json', { KEY });
+    expect(config.auth.apiKeys).toEqual([
+      { tenant: 't', role, secretHash: hash('sha256', secret) },
+    ]);
   });
 
   test('is overridden by PORT, HOST and QUORATE_SIGNING_KEYS', () => {
@@ -135,6 +148,21 @@ describe('an invalid configuration', () => {
       'an API key in plain text',
       { auth: { apiKeys: [{ tenant: 't', secretHash: 'letmein', role: 'ADMIN' }] } },
       'auth.apiKeys[0].secretHash: must be a SHA-256 hash (64 lowercase hexadecimal digits)',
+    ],
+    ...[{}, { secret: key, secretHash: 'a'.repeat(64) }].map((fields) => [
+      `an API key with ${Object.keys(fields).length} secrets`,
+      { auth: { apiKeys: [{ tenant: 't', role: 'ADMIN', ...fields }] } },
+      'auth.apiKeys[0].secret: set exactly one of secret and secretHash',
+    ]),
+    [
+      'a short secret',
+      { auth: { apiKeys: [{ tenant: 't', secret: 'letmein', role: 'READER' }] } },
+      'auth.apiKeys[0].secret: must be at least 32 characters; generate one with "openssl rand -hex 32"',
+    ],
+    [
+      'an empty secret',
+      { auth: { apiKeys: [{ tenant: 't', secret: '', role: 'USER' }] } },
+      'auth.apiKeys[0].secret: must be 1 to 512 ASCII characters without spaces',
     ],
     ['a list instead of a map', { listen: [] }, 'listen: must be a map; got a list'],
     [

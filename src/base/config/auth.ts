@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { claimRestrictionsShape } from './claim-restrictions.ts';
 import {
@@ -28,13 +29,26 @@ export function canMatchKeyspace(pattern: string): boolean {
   return /^[A-Za-z0-9*][A-Za-z0-9_.*-]*$/.test(pattern) && pattern.replaceAll('*', '').length <= 63;
 }
 
+const minSecretLength = 32;
+
 const apiKeySchema = z
   .strictObject({
     tenant: nameSchema.describe('The tenant that the key belongs to.'),
+    secret: z
+      .string()
+      .trim()
+      .regex(/^[!-~]{1,512}$/, 'must be 1 to 512 ASCII characters without spaces')
+      .optional()
+      .describe(
+        `The key, usually as \`\${NAME}\`. At least ${minSecretLength} characters, unless the role is USER, whose keys are public.`,
+      ),
     secretHash: z
       .string()
       .regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 hash (64 lowercase hexadecimal digits)')
-      .describe('The SHA-256 hash of the key: `printf %s "$KEY" | sha256sum`.'),
+      .optional()
+      .describe(
+        'Instead of `secret`, the SHA-256 hash of the key: `printf %s "$KEY" | sha256sum`.',
+      ),
     role: z.enum(rolesByStrength).describe('The role that the key grants.'),
     keyspaces: z
       .array(keyspacePatternSchema)
@@ -52,6 +66,22 @@ const apiKeySchema = z
     path: ['keyspaces'],
     error: 'cannot be set for an OPERATOR key, which can access all keyspaces',
   })
+  .refine(({ secret, secretHash }) => (secret === undefined) !== (secretHash === undefined), {
+    path: ['secret'],
+    error: 'set exactly one of secret and secretHash',
+  })
+  .refine(
+    ({ secret, role }) =>
+      secret === undefined || role === 'USER' || secret.length >= minSecretLength,
+    {
+      path: ['secret'],
+      error: `must be at least ${minSecretLength} characters; generate one with "openssl rand -hex 32"`,
+    },
+  )
+  .transform(({ secret = '', secretHash = hash('sha256', secret), ...grant }) => ({
+    ...grant,
+    secretHash,
+  }))
   .readonly();
 
 /** Only asymmetric algorithms are allowed, so a gateway that verifies tokens cannot forge them. */
@@ -147,7 +177,7 @@ export const authSchema = z
     anonymousTenant: nameSchema
       .optional()
       .describe(
-        'Requests without credentials act as an ADMIN of this tenant. If unset, they are rejected.',
+        'Requests without credentials act as an ADMIN of this tenant. If unset, they are rejected. For visitors, use an API key with the USER role instead.',
       ),
     apiKeys: z
       .array(apiKeySchema)

@@ -83,7 +83,9 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
           const tenant = await lookup.resolveTenant(anonymousTenant, true);
           return { ...anonymous, tenant };
         }
-        throw unauthenticated(`Authentication is required. Send "Authorization: ${bearerFormat}".`);
+        throw unauthenticated(
+          `Authentication is required. Send "Authorization: ${bearerFormat}". For visitors, use an API key with the USER role.`,
+        );
       }
       const secret = requireBearer(authorization);
       const fromConfig = await configured.find(secret);
