@@ -14,6 +14,14 @@ export interface Schema {
     where: TodoFilter;
     orderBy: TodoOrder;
   };
+  Notice: {
+    record: Notice;
+    create: CreateNoticeInput;
+    update: UpdateNoticeInput;
+    upsert: [id: string, input: UpsertNoticeInput];
+    where: NoticeFilter;
+    orderBy: NoticeOrder;
+  };
 }
 
 export interface Todo {
@@ -121,3 +129,35 @@ export interface TodoOrder {
 }
 
 export type SortDirection = 'ASC' | 'DESC';
+
+export interface Notice {
+  readonly id: string;
+  readonly text: string;
+  readonly _meta: quorate.RecordMeta;
+}
+
+export interface CreateNoticeInput {
+  readonly id?: string | null | undefined;
+  readonly text: string;
+}
+
+export interface UpdateNoticeInput {
+  readonly text?: string | null | undefined;
+}
+
+export interface UpsertNoticeInput {
+  readonly text: string;
+}
+
+export interface NoticeFilter {
+  readonly id?: IDFilter | null | undefined;
+  readonly text?: StringFilter | null | undefined;
+  readonly and?: readonly NoticeFilter[] | null | undefined;
+  readonly or?: readonly NoticeFilter[] | null | undefined;
+  readonly not?: NoticeFilter | null | undefined;
+}
+
+export interface NoticeOrder {
+  readonly id?: SortDirection | null | undefined;
+  readonly text?: SortDirection | null | undefined;
+}

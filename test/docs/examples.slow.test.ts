@@ -14,6 +14,8 @@ const pages = globSync('docs/**/*.md', { cwd: root })
       /^docs\/(quick-start|guides\/.*)\.md$/.test(path) ||
       /^<!-- test: page -->$/m.test(read(path)),
   )
+  // It starts its own gateway; see production.ts.
+  .filter((path) => path !== 'docs/guides/production.md')
   .toSorted();
 
 function missingProgramsOf(page: string): string[] {

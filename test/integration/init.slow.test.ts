@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { followProductionGuide } from '../docs/production.ts';
 import { axeViolations, browserTest, launchBrowser } from '../support/browser.ts';
 import { processesIn } from '../support/process.ts';
 import { eventually } from '../support/store.ts';
@@ -136,6 +137,12 @@ withRegistry('a project that "quorate init" creates from a checkout', () => {
     installTimeoutMs,
   );
 
+  browserTest(
+    'goes to production by following the guide',
+    () => followProductionGuide(project),
+    installTimeoutMs,
+  );
+
   test('does not serve the data directory', async () => {
     const statusOf = async (name) => (await fetch(new URL(name, url))).status;
     expect(fs.existsSync(join(project, '.quorate/signing-key'))).toBe(true);
@@ -230,6 +237,7 @@ withRegistry('a project that "quorate init" creates from a checkout', () => {
     const files = [
       '.gitignore',
       'dev/start.ts',
+      'quorate.yaml',
       'rules.test.yaml',
       'src/todos.tsx',
       'vendor/quorate-client-0.1.0.tgz',

@@ -13,7 +13,7 @@ const notForOthers =
   /^(npm_(?!config_)|npm_config_(local_|global_)?prefix$|npm_config_(loglevel|json)$|NODE_(ENV|OPTIONS|PATH)$|JEST_|QUORATE_|PORT$|HOST$)/;
 
 /** Returns the caller's environment, including registry and certificate settings, with this Node.js first on PATH. */
-function shell(): NodeJS.ProcessEnv {
+export function shell(): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !notForOthers.test(name));
   return {
     ...Object.fromEntries(own),

@@ -1,51 +1,51 @@
+import { useQuery } from '@apollo/client/react';
 import { useOutbox } from 'quorate-client/react';
-import { useUser, type SwitchUser } from './auth.ts';
-import { claimsAdvice, parseClaims } from './claims.ts';
+import type { ReactNode } from 'react';
+import { NoticeDocument } from './api.generated.ts';
 import { Todos } from './todos.tsx';
+
+/** A way to sign in. Implement it to use your identity provider's own SDK. */
+export interface Auth {
+  /** Returns the user's token, or a visitor's credential. The client calls this twice a second. */
+  getToken(): Promise<string>;
+  useSession(): {
+    /** `id` is the token's `sub` claim. */
+    user: { id: string; name: string } | undefined;
+    signInForm: ReactNode;
+    signOut(): Promise<void>;
+  };
+}
 
 /** `npm start` sets this, so a production build has no link. */
 const consoleUrl: string | undefined = import.meta.env.VITE_CONSOLE;
 
-export function App() {
-  const [user, setUser] = useUser();
-  if (!user) return <SignIn onSignIn={setUser} />;
+export function App({ auth }: { auth: Auth }) {
+  const { user, signInForm, signOut } = auth.useSession();
+  if (!user) return <Welcome>{signInForm}</Welcome>;
   return (
     <main>
       <header>
         <img src="/icon.svg" alt="" width="32" height="32" />
         <h1>To do</h1>
-        <span className="user">{user}</span>
-        <button onClick={() => setUser(null)}>Sign out</button>
+        <span className="user">{user.name}</span>
+        <button onClick={signOut}>Sign out</button>
       </header>
-      <Todos key={user} ownerId={user} />
+      <Todos key={user.id} ownerId={user.id} />
       <SyncStatus />
     </main>
   );
 }
 
-function SignIn({ onSignIn }: { onSignIn: SwitchUser }) {
+/** The page of a visitor, who can read the notice with the ID "welcome". */
+function Welcome({ children }: { children: ReactNode }) {
+  const { data, error } = useQuery(NoticeDocument);
   return (
     <main className="card sign-in">
       <img src="/icon.svg" alt="" width="48" height="48" />
       <h1>To do</h1>
-      <p className="hint">A list that stays live and works offline.</p>
-      <form action={(form) => onSignIn(String(form.get('user')), String(form.get('claims')))}>
-        <label htmlFor="user">User name</label>
-        <input id="user" name="user" defaultValue="ada" autoCapitalize="off" required autoFocus />
-        <label htmlFor="claims">Claims (optional JSON)</label>
-        <input
-          id="claims"
-          name="claims"
-          placeholder='{"role": "admin"}'
-          autoCapitalize="off"
-          spellCheck={false}
-          onChange={({ target }) =>
-            target.setCustomValidity(parseClaims(target.value) ? '' : claimsAdvice)
-          }
-        />
-        <button className="primary">Sign in</button>
-      </form>
-      <p className="hint">In development, any name works without a password.</p>
+      <p className="hint">{data?.notice?.text ?? 'A list that stays live and works offline.'}</p>
+      {error && <p role="alert">Could not load the notice. {error.message}</p>}
+      {children}
     </main>
   );
 }

@@ -1,4 +1,4 @@
-/** DEVELOPMENT ONLY: replace this file with your identity provider's SDK. Tokens come from ../dev/sign-in.ts. */
+/** DEVELOPMENT ONLY: gets tokens from ../dev/sign-in.ts. */
 import { useApolloClient } from '@apollo/client/react';
 import { signIn, signOut } from 'quorate-client/connect';
 import { useState } from 'react';

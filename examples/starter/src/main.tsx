@@ -3,11 +3,13 @@ import { connect, indexedDbOutbox } from 'quorate-client/connect';
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './app.tsx';
-import { getToken } from './auth.ts';
+import { devAuth } from './dev-sign-in.tsx';
+import { oidcAuth } from './oidc.tsx';
 import './style.css';
 
+const auth = import.meta.env.DEV ? devAuth : await oidcAuth();
 const client = connect(import.meta.env.VITE_GATEWAY ?? '/app/graphql', {
-  credential: getToken,
+  credential: auth.getToken,
   outbox: indexedDbOutbox(),
 });
 
@@ -16,7 +18,7 @@ if (root)
   createRoot(root).render(
     <StrictMode>
       <ApolloProvider client={client}>
-        <App />
+        <App auth={auth} />
       </ApolloProvider>
     </StrictMode>,
   );

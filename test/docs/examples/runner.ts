@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { parse as parseYaml } from 'yaml';
 import { toExtensions } from '../../../src/app/assembly/extensions.ts';
 import { compileCache } from '../../support/jest/compile-cache.js';
+import { installTimeoutMs, shell } from '../../support/user-project.ts';
 import { type Example, matchOutput } from './parse.ts';
 
 const main = fileURLToPath(new URL('../../../src/main.ts', import.meta.url));
@@ -75,16 +76,31 @@ interface Job {
   kill(): void;
 }
 
-class Runner {
+/** An installed project, in which the examples run with its own `npx quorate`. */
+interface Project {
+  readonly directory: string;
+  readonly env: NodeJS.ProcessEnv;
+  /** Shared by the runners of one page. */
+  readonly captures: Map<string, string>;
+}
+
+export class Runner {
   readonly #origin: string;
   readonly #root = fs.mkdtempSync(join(tmpdir(), 'quorate-examples-'));
-  readonly #captures = new Map<string, string>();
+  readonly #project: Project | undefined;
+  readonly #captures: Map<string, string>;
   readonly #jobs: Job[] = [];
   #background: Job | undefined;
 
-  constructor(origin: string) {
+  constructor(origin: string, project?: Project) {
     this.#origin = origin;
+    this.#project = project;
+    this.#captures = project?.captures ?? new Map();
     this.#write('state.sh', '');
+    if (project) {
+      fs.symlinkSync(project.directory, join(this.#root, 'work'));
+      return;
+    }
     fs.mkdirSync(join(this.#root, 'work'));
     for (const [name, script] of Object.entries(commands))
       this.#write(`bin/${name}`, `#!/usr/bin/env bash\n${script}\n`);
@@ -178,7 +194,8 @@ class Runner {
       stdio: ['ignore', output, output],
       // Gives the job its own process group, so that `kill` also stops its children.
       detached: true,
-      timeout: timeoutMs,
+      // A project's background block is its gateway, and its build is slow.
+      timeout: this.#project ? installTimeoutMs : timeoutMs,
     });
     fs.closeSync(output);
     const job = {
@@ -204,6 +221,7 @@ class Runner {
   }
 
   #environment(terminalFile: string): NodeJS.ProcessEnv {
+    if (this.#project) return { ...shell(), ...this.#project.env };
     return {
       PATH: [join(this.#root, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter),
       HOME: process.env.HOME,
@@ -233,8 +251,8 @@ class Runner {
   }
 }
 
-/** Polls until `condition` holds or 20 seconds pass. The caller reports the failure. */
+/** Polls until `condition` holds or `timeoutMs` passes. The caller reports the failure. */
 async function waitUntil(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 20_000;
+  const deadline = performance.now() + timeoutMs;
   while (!condition() && performance.now() < deadline) await sleep(20);
 }

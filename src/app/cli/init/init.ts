@@ -7,7 +7,7 @@ import { copyFolder, packageRoot, packPackages, readManifest } from './pack.ts';
 
 /** npm leaves `.gitignore` out of a package, so the template cannot hold it. */
 const gitignore =
-  'node_modules/\ndist/\n.quorate/\n*.backup\n*.backup.part\n*.backup.incomplete\n*.local\n';
+  'node_modules/\ndist/\n.quorate/\n*.backup\n*.backup.part\n*.backup.incomplete\n*.local\n.env.gateway\n';
 
 export async function initCommand(
   _flags: Flags,
@@ -31,7 +31,7 @@ export async function initCommand(
   }
   const enter = resolve(directory) === resolve() ? '' : `  cd ${shellWord(directory)}\n`;
   ctx.print(
-    `Created a project in ${resolve(directory)}. To run it:\n\n${enter}  npm install\n  npm start\n`,
+    `Created a project in ${resolve(directory)}. To run it:\n\n${enter}  npm install\n  npm start\n\nTo deploy it, follow node_modules/quorate/docs/guides/production.md.\n`,
   );
   return 0;
 }

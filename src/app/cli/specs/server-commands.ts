@@ -16,7 +16,7 @@ export const serverCommands = {
   init: {
     summary: 'Create a React project with a typed schema',
     description: [
-      'Creates a Vite, React and Apollo Client project with a schema file, sign-in for development and code generation. Run it with "npm install" and "npm start".',
+      'Creates a Vite, React and Apollo Client project with a schema file, code generation, sign-in, and a gateway configuration for production. Run it with "npm install" and "npm start".',
       'DIRECTORY defaults to the current one, and must be empty or not exist. The project gets copies of this version of the Quorate packages, in its "vendor" folder.',
     ],
     operands: '[DIRECTORY]',
