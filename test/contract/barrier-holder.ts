@@ -4,7 +4,7 @@ import { openReplica } from '../support/store.ts';
 
 const options = { deadlineMs: systemClock.monotonicMs() + 60_000 };
 const replica = openReplica({ id: 'replica-1', url: process.argv[2]! });
-const barrier = await replica.openBarrier({ ...options, maintenanceWaitMs: 5_000 });
+const barrier = await replica.openBarrier(options);
 const holding = barrier.hold(options);
 // The request has been written to the socket, and no code of this process runs after the signal.
 process.kill(process.pid, process.argv[3]);

@@ -36,8 +36,8 @@ function store(replica, ref) {
   const next = write(emptyCell, seenOf(emptyCell), version);
   return replica.swap(ref, { expected: 0n, next }, inTime());
 }
-async function open(replica, maintenanceWaitMs = 5_000) {
-  const barrier = await replica.openBarrier({ ...inTime(), maintenanceWaitMs });
+async function open(replica) {
+  const barrier = await replica.openBarrier(inTime());
   cleanups.push(() => barrier.close());
   return barrier;
 }
@@ -70,8 +70,13 @@ describe.each(['memory', 'postgres'])('a barrier in %s', (name) => {
 
 describe('in Postgres', () => {
   const query = (sql) => cluster.query('replica-1', sql);
-  const shareLocks = () =>
-    query(`select granted from pg_locks where relation = 'cells'::regclass and mode = 'ShareLock'`);
+  const barrierLocks = () =>
+    query(`select from pg_locks where locktype = 'advisory' and mode = 'ExclusiveLock'`);
+  const waitUntilBlocked = (count) =>
+    eventually(async () => {
+      expect(await query('select from pg_locks where not granted')).toHaveLength(count);
+    });
+
   test('concurrent reads of a snapshot cause no warning', async () => {
     const barrier = await open(replicas.postgres);
     await barrier.hold(inTime());
@@ -105,7 +110,7 @@ describe('in Postgres', () => {
     const script = fileURLToPath(new URL('barrier-holder.ts', import.meta.url));
     const child = spawn(process.execPath, [script, cluster.url('replica-1'), signal]);
     cleanups.push(() => child.kill('SIGKILL'));
-    const sent = `select from pg_stat_activity where pid <> pg_backend_pid() and query like '%in share mode%'`;
+    const sent = `select from pg_stat_activity where pid <> pg_backend_pid() and query like '%commit and chain%'`;
     await eventually(async () => {
       expect(child.signalCode === signal || (await query(sent)).length > 0).toBe(true);
     }, 30_000);
@@ -117,35 +122,105 @@ describe('in Postgres', () => {
 
   test.each([
     ['SIGSTOP', 'holds the barrier', 'select'],
-    ['SIGSTOP', 'waits for a slow writer', 'lock table cells in row exclusive mode'],
-    ['SIGKILL', 'waits for a slow writer', 'lock table cells in row exclusive mode'],
+    ['SIGSTOP', 'waits for a slow writer', 'delete from cells where false'],
+    ['SIGKILL', 'waits for a slow writer', 'delete from cells where false'],
   ])(
     'writes continue after %s of a process that %s',
     async (signal, _state, slowWriter) => {
       await begin(slowWriter);
       await holdUntil(signal);
       expect(await store(replicas.postgres, newRef())).toEqual({ status: 'swapped' });
-      expect(await shareLocks()).toEqual([]);
+      expect(await barrierLocks()).toEqual([]);
     },
     40_000,
   );
 
-  test('it stops plain SQL, and so the gateways of every release', async () => {
+  test.each([
+    'delete from cells where false',
+    'update cells set promised = 1 where false',
+    'insert into cells select * from cells where false',
+    `insert into changes (tenant, keyspace, key, siblings, context) values ('t', 's', 'k', '[]', '{}')`,
+  ])('it stops plain SQL, and so the gateways of every release: %s', async (sql) => {
     const client = await begin('set local lock_timeout = 1');
+    const lastRow = `select pg_sequence_last_value(pg_get_serial_sequence('changes', 'seq')::regclass)`;
+    const before = await query(lastRow);
     await (await open(replicas.postgres)).hold(inTime());
-    await expect(client.query('delete from cells where false')).rejects.toThrow('lock timeout');
+    await expect(client.query(sql)).rejects.toThrow('lock timeout');
+    expect(await query(lastRow)).toEqual(before);
   });
 
-  test('waiting for a vacuum blocks no writer', async () => {
-    const vacuum = await begin('lock table cells in share update exclusive mode');
-    await expect(open(replicas.postgres, 1)).rejects.toThrow('lock timeout');
-    const opening = open(replicas.postgres, 15_000);
+  test('its snapshot has the write that it waited for', async () => {
+    // On a slow machine, the wait can end before the write commits.
     await eventually(async () => {
-      expect(await query('select from pg_locks where not granted')).toHaveLength(1);
-    });
-    await store(replicas.postgres, newRef());
-    await vacuum.query('commit');
-    await (await opening).hold(inTime());
+      const ref = newRef();
+      const writer = await begin(
+        `insert into cells (tenant, keyspace, key, siblings, context, digest) values ('t', '${ref.storageName}', 'k', '[]', '{"a":1}', 1)`,
+      );
+      const barrier = await open(replicas.postgres);
+      await Promise.all([barrier.hold(inTime()), writer.query('select pg_sleep(0.05); commit')]);
+      const [{ cell }] = await (await barrier.release(inTime())).readMany([ref], inTime());
+      expect(cell.context.size).toBe(1);
+    }, 20_000);
+  }, 30_000);
+
+  test('it does not wait for a vacuum, which Postgres would cancel for it', async () => {
+    await begin('lock table cells, changes in share update exclusive mode');
+    const barrier = await open(replicas.postgres);
+    await barrier.hold(inTime());
+    await expect(barrier.release(inTime())).resolves.toBeDefined();
+  });
+
+  test('it does not wait for writes that wait for a row, and its snapshot lacks them', async () => {
+    const ref = newRef();
+    await store(replicas.postgres, ref);
+    const row = `keyspace = '${ref.storageName}'`;
+    const holder = await begin(`select from cells where ${row} for update`);
+    const deleting = query(`delete from cells where ${row}`);
+    await waitUntilBlocked(1);
+    const barrier = await open(replicas.postgres);
+    await barrier.hold(inTime());
+    const snapshot = await barrier.release(inTime());
+    await holder.query('commit');
+    await deleting;
+    expect((await snapshot.readMany([ref], inTime()))[0].cell.siblings).toHaveLength(1);
+  });
+
+  // A gateway learns the outcome of a write after its deadline by taking its row lock.
+  const next = { ...emptyCell, context: new Map([['a', 2]]) };
+  const withRecord = { ...next, outcomes: new Map([['id', { applied: true, atUs: 1 }]]) };
+  const keepNewest = (replica, ref) =>
+    replica.keepNewest(ref, { cell: next, stamp: '1' }, inTime());
+  const swap = (request) => async (replica, ref) => {
+    const { digest: expected } = await replica.read(ref, inTime());
+    return replica.swap(ref, { expected, next, ...request }, inTime());
+  };
+  test.each([
+    ['a swap of a new key', false, swap({})],
+    ['a swap', true, swap({})],
+    ['an insert', false, swap({ next: withRecord })],
+    ['an accept', true, (replica, ref) => swap({ acceptedBy: replica.incarnation })(replica, ref)],
+    ['a last-write-wins write of a new key', false, keepNewest],
+    ['a last-write-wins write', true, keepNewest],
+  ])('%s holds its row while it waits', async (_name, exists, send) => {
+    const ref = newRef();
+    if (exists) await store(replicas.postgres, ref);
+    const lock = await begin('select pg_advisory_xact_lock(31927672937510003)');
+    const writing = send(replicas.postgres, ref);
+    await waitUntilBlocked(1);
+    const other = openReplica(cluster.replicas[0]);
+    cleanups.push(() => other.close());
+    const preparing = other.prepare(ref, 0, inTime());
+    await waitUntilBlocked(2);
+    const waits = await query('select locktype from pg_locks where not granted order by 1');
+    await lock.query('commit');
+    await Promise.all([writing, preparing]);
+    expect(waits).toEqual([{ locktype: 'advisory' }, { locktype: 'transactionid' }]);
+  });
+
+  test.each(['cells', 'changes'])('it is refused without the trigger on %s', async (table) => {
+    await query(`alter table ${table} disable trigger quorate_barrier`);
+    cleanups.push(() => query(`alter table ${table} enable trigger quorate_barrier`));
+    await expect(open(replicas.postgres)).rejects.toThrow('missing or disabled');
   });
 
   test('an open snapshot holds back neither vacuum locks nor the cursors of the log', async () => {

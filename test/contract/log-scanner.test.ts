@@ -22,7 +22,7 @@ const evens = (first, last) =>
 const cut = () =>
   eventually(async () => {
     const options = deadlineIn(clock, 20_000);
-    const barrier = await replica.openBarrier({ ...options, maintenanceWaitMs: 5_000 });
+    const barrier = await replica.openBarrier(options);
     return barrier.hold(options).finally(() => barrier.close());
   });
 

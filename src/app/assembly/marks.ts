@@ -5,8 +5,8 @@ import { Marker } from '../../data/cuts/marker.ts';
 import type { EntryLog } from '../../data/metadata/system/system-log.ts';
 import type { AssembledStore } from './store.ts';
 
-/** A gateway pauses writes once per mark, and gives way to autovacuum. */
-const cutOptions = { attempts: 1, maintenanceWaitMs: 300 };
+/** A gateway pauses writes once per mark. */
+const cutOptions = { attempts: 1 };
 
 /** Starts the periodic marks. Returns undefined if they are off. */
 export function startMarks(

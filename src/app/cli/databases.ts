@@ -50,8 +50,7 @@ const migrationTimeoutMs = 60_000;
 /** These match the configuration's defaults. */
 const auditDays = 30;
 const changeLogHours = 24;
-/** A command retries, and waits until Postgres cancels an autovacuum. */
-const cutOptions = { attempts: 3, maintenanceWaitMs: 2_500 };
+const cutOptions = { attempts: 3 };
 
 /** Returns the databases of the configuration, or of the local cluster if there is no configuration. */
 export function resolveDatabases(flags: Flags, { env }: CliContext): Databases {

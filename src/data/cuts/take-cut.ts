@@ -17,8 +17,6 @@ export interface CutOptions {
   readonly keyspaces: readonly Keyspace[];
   /** Each attempt pauses writes once, at most. */
   readonly attempts: number;
-  /** See `BarrierOptions`. */
-  readonly maintenanceWaitMs: number;
 }
 
 /** `reason` is a clause that explains the last attempt. */
@@ -108,11 +106,10 @@ class CutAttempt {
   }
 
   #open(replicas: readonly GuardedReplica[]): Promise<readonly Opened[]> {
-    const { maintenanceWaitMs } = this.#options;
-    const options = deadlineIn(this.#deps.clock, connectMs + maintenanceWaitMs);
+    const options = deadlineIn(this.#deps.clock, connectMs);
     const members = replicas.map((replica) => ({ replica }));
     return this.#each(members, async ({ replica }) => {
-      const barrier = await replica.openBarrier({ ...options, maintenanceWaitMs });
+      const barrier = await replica.openBarrier(options);
       this.#barriers.push(barrier);
       return { replica, barrier };
     });

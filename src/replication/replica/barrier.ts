@@ -4,7 +4,7 @@ import type { DigestSource } from './digest-source.ts';
 
 /** Writers wait for at most the sum of these two, whatever happens to the caller. */
 export const barrierLimits = {
-  /** How long `hold` waits for the writes in flight. New writes queue behind it meanwhile. */
+  /** How long `hold` waits for the writes that are committing, or for another barrier. New writes queue behind it meanwhile. */
   drainMs: 200,
   /** How long a barrier stands before the replica ends it. */
   holdMs: 600,
@@ -12,16 +12,8 @@ export const barrierLimits = {
 
 /** Pauses a replica's writes, so that snapshots of several replicas can show one instant. See `takeCut`. */
 export interface BarrierSource {
-  /** Connects, and waits for maintenance that would delay `hold`. It blocks no writer. */
-  openBarrier(options: BarrierOptions): Promise<Barrier>;
-}
-
-export interface BarrierOptions extends CallOptions {
-  /**
-   * How long to wait for a vacuum or another barrier. Postgres cancels an autovacuum that has been waited for during
-   * `deadlock_timeout` (one second by default), so periodic callers must stay well below that.
-   */
-  readonly maintenanceWaitMs: number;
+  /** Connects, and blocks no writer. */
+  openBarrier(options: CallOptions): Promise<Barrier>;
 }
 
 /** A barrier is used once: `hold`, then `release`. Always call `close`. */

@@ -20,8 +20,6 @@ import { BaseCollector } from './replay/base.ts';
 import type { Moment } from './records.ts';
 
 const attempts = 4;
-/** Longer than the second after which Postgres cancels an autovacuum. */
-const maintenanceWaitMs = 2_500;
 
 /** Reads the committed state of keyspaces at one cut. */
 export class MomentReader {
@@ -49,7 +47,7 @@ export class MomentReader {
     await fillTokens(filled, deps.clock);
     const names = [...metadataKeyspaceNames, recordKeyspaceName];
     const keyspaces = names.map((name) => systemKeyspace(assembled, name));
-    const result = await takeCut({ ...deps, cluster }, { keyspaces, attempts, maintenanceWaitMs });
+    const result = await takeCut({ ...deps, cluster }, { keyspaces, attempts });
     if (result.status === 'failed') return result;
     const { snapshots } = result.cut;
     for (const snapshot of snapshots)

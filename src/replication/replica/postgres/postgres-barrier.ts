@@ -1,13 +1,7 @@
 import type { Clock } from '../../../base/runtime/clock.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
 import { Limiter } from '../../../base/runtime/limiter.ts';
-import {
-  barrierLimits,
-  type Barrier,
-  type BarrierOptions,
-  type CellSource,
-  type SnapshotPosition,
-} from '../barrier.ts';
+import { barrierLimits, type Barrier, type CellSource, type SnapshotPosition } from '../barrier.ts';
 import { ReplicaError, type CallOptions, type StoredCell } from '../replica.ts';
 import type { CallKind } from './batching/call-kind.ts';
 import { missingIdentityError } from './calls/cell-calls.ts';
@@ -20,35 +14,35 @@ import { headOfChanges } from './statements/change-statements.ts';
 
 /** Ends the snapshot of a frozen caller, which would hold back vacuum forever. */
 const snapshotIdleMs = 3_600_000;
-/** Ends a frozen caller's session before `hold`, when it blocks only maintenance and other barriers. */
-const openIdleMs = 10_000;
+/** The advisory lock that the triggers of migration 0035 make every write share. */
+const lockKey = '31927672937510003';
+
+/** Also returns whether the triggers are in place. Only Postgres 17 and later have `transaction_timeout`. */
+const openSql = `
+  select set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
+  set lock_timeout = ${barrierLimits.drainMs};
+  set idle_in_transaction_session_timeout = ${barrierLimits.holdMs};
+  select count(*) = 2 from pg_trigger
+  where tgname = 'quorate_barrier' and tgrelid in ('cells'::regclass, 'changes'::regclass) and tgenabled in ('O', 'A')`;
 
 /**
- * A share lock waits for a vacuum, and writers would queue behind it. The last lock here waits without blocking them,
- * and then keeps vacuums away. The first lasts as long as the snapshot, to which a rewritten table would look empty.
- * Only Postgres 17 and later have `transaction_timeout`.
+ * A transaction's first query takes its snapshot, so the session takes the lock in an earlier one. Chaining them keeps
+ * it in a transaction, where its idle timeout applies even after an error. The table lock lasts as long as the snapshot,
+ * to which a rewritten table would look empty.
  */
-const openSql = (waitMs: number): string => `
-  begin;
-  select set_config(name, '0', false) from pg_settings where name = 'transaction_timeout';
-  commit;
-  begin isolation level repeatable read read only;
-  set local idle_in_transaction_session_timeout = ${snapshotIdleMs};
-  set local lock_timeout = ${Math.max(1, Math.round(waitMs))};
-  lock table cells in access share mode;
-  savepoint barrier;
-  set local idle_in_transaction_session_timeout = ${openIdleMs};
-  lock table cells in share update exclusive mode`;
-
-/** The `select` is the transaction's first query, so it takes the snapshot. */
 const holdSql = `
-  set local lock_timeout = ${barrierLimits.drainMs};
-  set local idle_in_transaction_session_timeout = ${barrierLimits.holdMs};
-  lock table cells in share mode;
+  begin isolation level repeatable read read only;
+  select pg_advisory_lock(${lockKey});
+  commit and chain;
+  lock table cells in access share mode nowait;
+  savepoint barrier;
   select state = 'admitted', epoch, head.* from replica, (${headOfChanges.text}) head`;
 
-/** Drops the locks and their timeouts, and keeps the snapshot. A barrier that expired has ended the session. */
-const releaseSql = 'rollback to savepoint barrier';
+/** Drops the other locks, and keeps the snapshot. A barrier that expired has ended the session. */
+const releaseSql = `
+  select pg_advisory_unlock(${lockKey});
+  rollback to savepoint barrier;
+  set local idle_in_transaction_session_timeout = ${snapshotIdleMs}`;
 
 interface BarrierDeps {
   readonly id: string;
@@ -56,8 +50,8 @@ interface BarrierDeps {
 }
 
 /**
- * A table lock and a snapshot in one transaction. Every write statement of every release conflicts with the lock, so
- * writes need no check. The transaction never gets an ID, so it does not hold back the change log's cursors.
+ * An advisory lock and a snapshot in one session. The database's triggers make the writes of every release wait for the
+ * lock. The transaction never gets an ID, so it does not hold back the change log's cursors.
  */
 export class PostgresBarrier implements Barrier, CellSource {
   readonly id: string;
@@ -74,7 +68,7 @@ export class PostgresBarrier implements Barrier, CellSource {
 
   static async open(
     connecting: Promise<Connection>,
-    options: BarrierDeps & BarrierOptions,
+    options: BarrierDeps & CallOptions,
   ): Promise<Barrier> {
     const connection = await withDeadline(options.clock, connecting, options.deadlineMs);
     if (!connection) {
@@ -82,8 +76,14 @@ export class PostgresBarrier implements Barrier, CellSource {
       throw timeoutError();
     }
     const barrier = new PostgresBarrier(connection, options);
-    await barrier.#await(connection.runScript(openSql(options.maintenanceWaitMs)), options);
-    return barrier;
+    const [row] = await barrier.#await(connection.runScript(openSql), options);
+    if (row?.[0] === true) return barrier;
+    barrier.close();
+    throw new ReplicaError(
+      'REFUSED',
+      'the triggers named quorate_barrier are missing or disabled; run "quorate migrate", or enable them',
+      false,
+    );
   }
 
   async hold(options: CallOptions): Promise<SnapshotPosition> {

@@ -45,7 +45,7 @@ export function openSite(bench = new Bench()) {
   const { tenantRecords: tenants, apiKeyRecords: apiKeys, issuerRecords: issuers } = records;
   const deployment = { assembled, tenants, apiKeys, issuers };
   const marks = new MarkLog(records.entries, 24);
-  const cutOptions = { attempts: 3, maintenanceWaitMs: 100 };
+  const cutOptions = { attempts: 3 };
   const { deps: coordinator, cluster } = assembled;
   const marker = new Marker({ coordinator, cluster, marks, cutOptions });
   const sources = bench.replicas.map((replica) => logOf(replica, bench.clock));
