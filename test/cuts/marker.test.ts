@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import { startMarks } from '../../src/app/assembly/marks.ts';
 import { openRecords } from '../../src/app/assembly/tenancy.ts';
 import { MarkLog } from '../../src/data/cuts/mark-log.ts';
+import { ReplicaError } from '../../src/replication/replica/replica.ts';
 import { Bench, me } from '../support/bench.ts';
 
 const admin = { ...me, role: 'ADMIN' };
@@ -41,6 +42,68 @@ test('one gateway takes the periodic marks, another takes over, and they expire 
   started[1].loop.stop();
   bench.clock.skewMs += 3_600_001;
   expect(await reasons()).toEqual([]);
+});
+
+async function reportOf({ store, deps }, bench) {
+  const { status, headline, advice, lastMarkAgeMs } = await bench.run(
+    store.health.status().checkHealth(),
+  );
+  return { status, headline, advice, lastMarkAgeMs, ...(await metricsOf(deps)) };
+}
+async function metricsOf({ metrics }) {
+  const valueOf = async (gauge) => (await gauge.get()).values[0]?.value;
+  return { age: await valueOf(metrics.lastMarkAge), overdue: await valueOf(metrics.marksOverdue) };
+}
+function refuseBarriers({ replicas }) {
+  const originals = replicas.map(({ openBarrier }) => openBarrier);
+  for (const replica of replicas)
+    replica.openBarrier = () => Promise.reject(new ReplicaError('TIMEOUT', 'too slow', false));
+  return () => replicas.forEach((replica, index) => (replica.openBarrier = originals[index]));
+}
+
+test('without periodic marks, none is overdue', async () => {
+  const { bench } = start(0);
+  await bench.clock.advance(60_000);
+  expect(await reportOf(bench.gateway, bench)).toMatchObject({
+    ...{ status: 'HEALTHY', lastMarkAgeMs: null },
+    ...{ age: undefined, overdue: undefined },
+  });
+});
+
+test.each([0, 12_000])(
+  'every gateway warns while marks are overdue, if they fail after %i ms',
+  async (workingMs) => {
+    const { bench } = start(10);
+    const expectAll = async (expected) => {
+      for (const gateway of bench.gateways) {
+        // The metrics must not depend on a health check.
+        expect((await metricsOf(gateway.deps)).overdue).toBe(expected.overdue);
+        expect(await reportOf(gateway, bench)).toMatchObject(expected);
+      }
+    };
+    await bench.clock.advance(workingMs);
+    const allow = refuseBarriers(bench);
+    await bench.clock.advance(50_000);
+    await expectAll({ status: 'HEALTHY', advice: [], overdue: 0 });
+    await bench.clock.advance(23_000);
+    await expectAll({
+      ...{ status: 'DEGRADED', headline: 'Marks are overdue', overdue: 1 },
+      advice: [{ command: 'quorate marks take' }],
+      lastMarkAgeMs: workingMs === 0 ? null : expect.closeTo(75_000, -4),
+      age: workingMs === 0 ? undefined : expect.closeTo(75, -1),
+    });
+    allow();
+    await bench.clock.advance(20_000);
+    await expectAll({ status: 'HEALTHY', overdue: 0, age: expect.closeTo(4, -1) });
+  },
+);
+
+test('marks become overdue while they cannot be read either', async () => {
+  const { bench } = start(10);
+  await bench.clock.advance(25_000);
+  for (const replica of bench.replicas) replica.all('down');
+  await bench.clock.advance(90_000);
+  expect(await metricsOf(bench.gateway.deps)).toMatchObject({ overdue: 1 });
 });
 
 test.each(['USER', 'READER', 'WRITER', undefined])(

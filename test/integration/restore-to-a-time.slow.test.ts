@@ -4,9 +4,14 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { startTestCluster } from '../support/cluster.ts';
 import { send } from '../support/edge.ts';
 import { Quorate } from '../support/quorate.ts';
+import { eventually } from '../support/store.ts';
 
 const quorate = new Quorate();
-const keys = { ADMIN: 'the-key-of-an-administrator', USER: 'the-key-of-a-visitor-of-the-shop' };
+const keys = {
+  ADMIN: 'the-key-of-an-administrator',
+  USER: 'the-key-of-a-visitor-of-the-shop',
+  OPERATOR: 'the-key-of-an-operator-of-it-all',
+};
 let cluster, config, gateway;
 
 beforeAll(async () => {
@@ -87,3 +92,14 @@ test('a mistaken deleteRange is undone from a base and the logs, with a replica 
   await run(0, 'marks', 'take');
   expect(await run(0, 'marks')).toMatch(/before restore --replace.*\n.*manual/);
 }, 120_000);
+
+test('status and the metrics show the age of the last mark', async () => {
+  await run(0, 'marks', 'take');
+  const line = /^The last mark was taken \d+ (ms|s|min) ago\.$/m;
+  await eventually(async () => expect(await run(0, 'status')).toMatch(line), 60_000);
+  const viaGateway = ['status', '--url', gateway.url, '--api-key', keys.OPERATOR];
+  await eventually(async () => expect(await run(0, ...viaGateway)).toMatch(line), 60_000);
+  const metrics = await (await fetch(new URL('/metrics', gateway.url))).text();
+  expect(metrics).toMatch(/^quorate_last_mark_age_seconds \d/m);
+  expect(metrics).toMatch(/^quorate_marks_overdue 0$/m);
+}, 180_000);

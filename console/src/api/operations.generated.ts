@@ -192,7 +192,7 @@ export type Expectation =
 
 /** The overall state of a cluster. */
 export type HealthStatus =
-  /** A member has a problem or a schema push was interrupted, but every keyspace serves its default levels. */
+  /** A member has a problem, background work is stuck or marks are overdue, but every keyspace serves its default levels. */
   | 'DEGRADED'
   /** Every member is working, and every level is available. */
   | 'HEALTHY'

@@ -184,6 +184,7 @@ export type ClusterHealth = {
   readonly __typename?: 'ClusterHealth';
   readonly advice: ReadonlyArray<HealthAdvice>;
   readonly headline: Scalars['String']['output'];
+  readonly lastMarkAgeMs?: Maybe<Scalars['Float']['output']>;
   readonly levels: ReadonlyArray<LevelAvailability>;
   readonly nextFailures: ReadonlyArray<NextFailure>;
   readonly status: HealthStatus;
@@ -2215,6 +2216,7 @@ export type ClusterResolvers<ContextType = RequestContext, ParentType extends Re
 export type ClusterHealthResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['ClusterHealth'] = ResolversParentTypes['ClusterHealth']> = {
   advice?: Resolver<ReadonlyArray<ResolversTypes['HealthAdvice']>, ParentType, ContextType>;
   headline?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  lastMarkAgeMs?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
   levels?: Resolver<ReadonlyArray<ResolversTypes['LevelAvailability']>, ParentType, ContextType>;
   nextFailures?: Resolver<ReadonlyArray<ResolversTypes['NextFailure']>, ParentType, ContextType>;
   status?: Resolver<ResolversTypes['HealthStatus'], ParentType, ContextType>;

@@ -28,6 +28,7 @@ export function createMetrics() {
     ...transactionMetrics(counter),
     ...jobMetrics({ counter, gauge }),
     ...clockMetrics(registry),
+    ...markMetrics(registry),
     levels: levelStatistics({ counter, histogram }),
     history: new RequestHistory(),
     replicaBacklog: new ReplicaBacklog(),
@@ -116,6 +117,19 @@ function clockMetrics(registry: Registry) {
       labelNames: ['replica'],
       ...shared,
     }),
+  };
+}
+
+/** They have no value until they are set. Of several workers, the one that knows the latest mark counts. */
+function markMetrics(registry: Registry) {
+  const gauge = (name: string, help: string): Gauge => {
+    const created = new Gauge({ name, help, registers: [registry], aggregator: 'min' });
+    created.remove();
+    return created;
+  };
+  return {
+    lastMarkAge: gauge('quorate_last_mark_age_seconds', 'Age of the last mark'),
+    marksOverdue: gauge('quorate_marks_overdue', '1 if periodic marks are overdue, otherwise 0'),
   };
 }
 

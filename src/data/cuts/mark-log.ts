@@ -47,6 +47,12 @@ export class MarkLog {
     return this.#entries.append(stream, JSON.stringify(mark), this.#retentionMs);
   }
 
+  /** Returns the mark that was stored last, if any. Throws like `list`. */
+  async latest(): Promise<Mark | undefined> {
+    const [entry] = (await this.#entries.page(stream, { first: 1 })).entries;
+    return entry && markSchema.parse(JSON.parse(entry.text));
+  }
+
   /** Returns the marks, oldest first. Throws QUORUM_UNAVAILABLE or READ_TIMEOUT. */
   async list(): Promise<readonly Mark[]> {
     const marks: Mark[] = [];

@@ -50,9 +50,11 @@ export interface StatusReport {
   } | null;
   /** The gateway's verdict. Null without a gateway, or if the gateway is too old to have one. */
   readonly health: HealthData | null;
+  /** Null if no mark is known. A gateway knows of marks only if `markEverySeconds` is set. */
+  readonly lastMarkAgeMs: number | null;
 }
 
-interface HealthData extends Omit<ClusterHealth, 'advice'> {
+interface HealthData extends Omit<ClusterHealth, 'advice' | 'lastMarkAgeMs'> {
   readonly advice: readonly { readonly text: string; readonly command: string | null }[];
 }
 
@@ -68,7 +70,8 @@ export interface StatusTargets {
 }
 
 const healthFields = `health { status headline summary levels { level reads writes }
-  nextFailures { replicas description levels { level reads writes } } advice { text command } }`;
+  nextFailures { replicas description levels { level reads writes } } advice { text command }
+  ${newField('lastMarkAgeMs')} }`;
 
 const statusQuery = `query status { cluster { epoch partitions replicas {
   id zone state incarnation ownedPartitions openHints lagMs readLatencyP50Ms readLatencyP99Ms reason } } }`;
@@ -101,11 +104,18 @@ export async function fetchGatewayStatus(gateway: GatewayAddress): Promise<Statu
   });
   const clockSkewMs = clocks?.clockSkewMs ?? null;
   const health = verdict?.health ?? null;
-  return { source: 'gateway', ...cluster, replicas, clockSkewMs, ranges, change, health };
+  const details = {
+    clockSkewMs,
+    ranges,
+    change,
+    health,
+    lastMarkAgeMs: health?.lastMarkAgeMs ?? null,
+  };
+  return { source: 'gateway', ...cluster, replicas, ...details };
 }
 
 interface OptionalFields {
-  readonly health?: HealthData;
+  readonly health?: HealthData & Partial<Pick<ClusterHealth, 'lastMarkAgeMs'>>;
   readonly clockSkewMs?: number | null;
   readonly replicas: readonly {
     readonly id: string;
@@ -190,7 +200,13 @@ export async function inspectReplicas(
     ranges: [],
     change,
     health: null,
+    lastMarkAgeMs: lastMarkAgeOf(reports),
   };
+}
+
+function lastMarkAgeOf(reports: readonly ReplicaReport[]): number | null {
+  const ages = reports.flatMap((report) => ('markAgeMs' in report ? (report.markAgeMs ?? []) : []));
+  return ages.length > 0 ? Math.max(0, Math.min(...ages)) : null;
 }
 
 function measurementsOf(

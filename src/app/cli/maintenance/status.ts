@@ -87,7 +87,7 @@ function resolveTargets(flags: Flags, { env }: CliContext): StatusTargets {
 }
 
 export function formatStatus(report: StatusReport, color: boolean): string {
-  const { replicas, partitions, epoch, source, ranges, change } = report;
+  const { replicas, partitions, epoch, source, ranges, change, lastMarkAgeMs } = report;
   const reasons = replicas
     .filter(({ reason }) => reason)
     .map(({ id, reason }) => `${id}: ${reason}`);
@@ -99,9 +99,13 @@ export function formatStatus(report: StatusReport, color: boolean): string {
   ].join(', ');
   const replicaTable = formatReplicas(replicas, color);
   const changeLines = change ? [formatChange(change)] : [];
+  const markLines =
+    typeof lastMarkAgeMs === 'number'
+      ? [`The last mark was taken ${formatDuration(lastMarkAgeMs)} ago.`]
+      : [];
   const rangeSection =
     ranges.length === 0 ? '' : `\n${formatRanges(ranges, { maxRows: maxRangesShown })}`;
-  return `${replicaTable}\n${[summary, ...reasons, ...formatVerdict(report), ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
+  return `${replicaTable}\n${[summary, ...reasons, ...markLines, ...formatVerdict(report), ...getAdvice(report), ...changeLines].join('\n')}\n${rangeSection}`;
 }
 
 function formatVerdict({ health, replicas }: StatusReport): readonly string[] {

@@ -31,6 +31,15 @@ export interface ClusterHealth {
   readonly levels: readonly LevelAvailability[];
   readonly nextFailures: readonly NextFailure[];
   readonly advice: readonly HealthAdvice[];
+  /** Null if periodic marks are off, or if no mark is known. */
+  readonly lastMarkAgeMs: number | null;
+}
+
+/** The state of the periodic marks. */
+export interface MarkCondition {
+  /** The age of the last mark. Undefined if none is known. */
+  readonly ageMs: number | undefined;
+  readonly isOverdue: boolean;
 }
 
 /** A schema push that has not ended. */

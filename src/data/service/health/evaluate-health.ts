@@ -4,9 +4,11 @@ import { adviceFor } from './advice.ts';
 import { availabilityOf, unmetRequirements, type PendingClaim } from './availability.ts';
 import type {
   ClusterHealth,
+  HealthAdvice,
   HotModel,
   KeyAvailability,
   LevelAvailability,
+  MarkCondition,
   NextFailure,
   PushCondition,
   ReplicaCondition,
@@ -40,6 +42,8 @@ export interface HealthInput {
   readonly stuckJobs?: readonly StuckJob[];
   readonly triggers?: readonly TriggerBacklog[];
   readonly hotModels?: readonly HotModel[];
+  /** Undefined if periodic marks are off. */
+  readonly marks?: MarkCondition | undefined;
 }
 
 interface Evaluation {
@@ -51,6 +55,11 @@ interface Evaluation {
 
 const noSystemQuorumNote =
   'Changes to keyspaces, tenants and the topology can fail, and so can authentication.';
+
+const overdueMarksAdvice: HealthAdvice = {
+  text: 'Marks are overdue, so a restore to a time cannot reach recent writes. Taking one by hand shows the cause.',
+  command: 'quorate marks take',
+};
 
 /** Works out which levels the replicas can serve now, and which they could not serve after one more failure. */
 export function evaluateHealth(input: HealthInput): ClusterHealth {
@@ -69,7 +78,8 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
     ({ level, side }) => level === 'QUORUM' && side === 'read',
   );
   const hasSystemQuorum = unmetRequirements(systemReads, members).size === 0;
-  const interruption = pushHeadline(pushes) ?? jobHeadline(stuckJobs);
+  const marks = describeMarks(input.marks);
+  const interruption = pushHeadline(pushes) ?? jobHeadline(stuckJobs) ?? marks.headline;
   const isDegraded = unmet.size > 0 || members.some(hasProblem) || interruption !== undefined;
   const isUnavailable = [...unmet].some(({ isDefault }) => isDefault);
   const summary = summaryOf(levels, hasRegions);
@@ -85,9 +95,19 @@ export function evaluateHealth(input: HealthInput): ClusterHealth {
       ...adviceFor({ topology, members, spares, hasSystemQuorum }),
       ...schemaAdvice(pushes, keyspaces),
       ...jobAdvice(stuckJobs),
+      ...marks.advice,
       ...triggerAdvice(input.triggers),
       ...hotModelAdvice(input.hotModels ?? []),
     ],
+    lastMarkAgeMs: marks.ageMs,
+  };
+}
+
+function describeMarks(marks: MarkCondition | undefined) {
+  return {
+    ageMs: marks?.ageMs ?? null,
+    headline: marks?.isOverdue ? 'Marks are overdue' : undefined,
+    advice: marks?.isOverdue ? [overdueMarksAdvice] : [],
   };
 }
 

@@ -9,6 +9,7 @@ import { keyspaceDefaults, type Keyspace } from '../../metadata/keyspaces/keyspa
 import type {
   ClusterHealth,
   HotModel,
+  MarkCondition,
   PushCondition,
   ReplicaCondition,
   StuckJob,
@@ -48,6 +49,8 @@ export class HealthCheck {
   listTriggers = (): Promise<readonly TriggerBacklog[]> => Promise.resolve([]);
   /** Set where the balancer is assembled. */
   listHotModels = (): Promise<readonly HotModel[]> => Promise.resolve([]);
+  /** Set where periodic marks are started. */
+  markWatch: { readonly condition: MarkCondition; refresh(): Promise<void> } | undefined;
 
   constructor(deps: HealthDeps) {
     this.#deps = deps;
@@ -69,6 +72,7 @@ export class HealthCheck {
       this.listPushes().then((found) => (this.#pushes = found)),
       this.listStuckJobs().then((found) => (this.#stuckJobs = found)),
       this.listTriggers().then((found) => (this.#triggers = found)),
+      this.markWatch?.refresh(),
       // It waits for every replica that it asks, so the last list stays while one has a problem.
       cluster.members.every(({ state }) => state === 'UP') &&
         this.listHotModels().then((found) => (this.#hotModels = found)),
@@ -84,6 +88,7 @@ export class HealthCheck {
       stuckJobs: this.#stuckJobs,
       triggers: this.#triggers,
       hotModels: this.#hotModels,
+      marks: this.markWatch?.condition,
       keyspaces: this.#keyspaces.length > 0 ? this.#keyspaces : [this.#defaultKeyspace()],
       systemKeyspaces: systemKeyspaces.filter(
         ({ replicationFactor }) => replicationFactor !== Infinity,

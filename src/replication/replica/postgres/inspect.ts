@@ -18,6 +18,8 @@ export type ReplicaReport =
       readonly topologies: readonly string[];
       /** Whether it holds any key besides the topology record. */
       readonly holdsKeys: boolean;
+      /** The age of the last mark that it holds, if any. */
+      readonly markAgeMs: number | undefined;
       /** Bounds on the replica's wall time minus this process's monotonic time. */
       readonly clockOffset: OffsetBounds;
       /** Round-trip latency, sampled with trivial statements. */
@@ -61,7 +63,9 @@ export async function inspect(url: string, options: InspectOptions): Promise<Rep
     const hints = await client.query<{ target: string; hints: number; age: number }>(hintsQuery);
     const records = await client.query<{ record: string }>(topologyQuery);
     const keys = await client.query(anyKeyQuery);
+    const marks = await client.query<{ age: number | null }>(lastMarkQuery);
     return {
+      markAgeMs: marks.rows[0]?.age ?? undefined,
       holdsKeys: keys.rows.length > 0,
       topologies: records.rows.map(({ record }) => record),
       ...(identity.state === 'repairing'
@@ -86,6 +90,12 @@ const identityQuery = `select incarnation, to_jsonb(replica) ->> 'state' as stat
 const topologyQuery = `
   select version ->> 'value' as record from cells, json_array_elements(siblings::json) as version
   where tenant = '$system' and keyspace = 'topology' and key = 'current' and version ->> 'value' <> ''`;
+
+/** See `MarkLog`. "0" follows "/". */
+const lastMarkQuery = `
+  select extract(epoch from clock_timestamp())::float8 * 1000 - ((siblings::json -> 0 ->> 'value')::json ->> 'atMs')::float8 as age
+  from cells where tenant = '$system' and keyspace = 'audit' and key > '$marks/' and key < '$marks0' and digest <> 0
+  order by key desc limit 1`;
 
 const anyKeyQuery = `
   select 1 from cells where digest <> 0 and (tenant, keyspace) not in (('$system', 'topology'), ('$system', 'snapshots')) limit 1`;
