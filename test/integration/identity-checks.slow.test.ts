@@ -85,6 +85,43 @@ test('a copy that lacks only the writes since the last heartbeat does not vote',
   expect(replica.state).toBe('REPAIRING');
 });
 
+/** Stands for gossip, and for anything else that writes to the server without examining it. */
+async function useTransactionIds(sql = 'perform pg_current_xact_id()') {
+  const loop = `do $$ begin for i in 1..200 loop ${sql}; commit; end loop; end $$`;
+  await eventually(() => cluster.query(replica.id, loop));
+}
+const logRow = `insert into changes (tenant, keyspace, key, siblings, context) values ('t', 's', 'k', '[]', '{}')`;
+
+test.each([
+  ['gossip', undefined],
+  ['a gateway that has not seen the lost write', logRow],
+])('a copy whose transaction IDs %s has used again does not vote', async (_user, sql) => {
+  const restore = await copyDisk();
+  for (let nth = 0; nth < 20; nth += 1) await write();
+  await restore();
+  await useTransactionIds(sql);
+  await reconnect();
+  expect(replica.state).toBe('REPAIRING');
+});
+
+test.each([
+  ['its whole log', 'select'],
+  [
+    'a trimmed log',
+    `with gone as (delete from changes where seq > (select min(seq) from changes) returning xid)
+     update changes_trimmed set xid = (select max(xid::text::int8) + 1 from gone)::text::xid8`,
+  ],
+  ['a log that was emptied by hand', 'truncate changes'],
+])('a database that restarts with %s keeps its vote', async (_log, sql) => {
+  await write();
+  await database.prepare({ tenant: 'acme', storageName: 'carts', key: 'unlogged' }, 4_097, soon());
+  await cluster.query(replica.id, sql);
+  await cluster.restart(replica.id);
+  await useTransactionIds(logRow);
+  await reconnect();
+  expect(replica.state).toBe('UP');
+});
+
 test('a heartbeat does not advance a restored copy that has not been examined', async () => {
   const restore = await copyDisk();
   const copied = await storedHeartbeat();

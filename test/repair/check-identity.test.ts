@@ -52,6 +52,7 @@ describe('data loss detection', () => {
     ['heartbeat counter went backwards', { heartbeat: 4 }, sighting],
     ['has diverged', {}, { ...sighting, incarnation: 'other' }],
     ['lost acknowledged transactions', {}, { ...sighting, xid: 100n }],
+    ['lost acknowledged transactions', { lacksWrites: true }, undefined],
     ['different Postgres server', {}, { ...sighting, server: '7000/1' }],
   ])('detects: %s', (why, found, seen) => {
     expect(findDataLoss({ ...member, ...found }, seen)).toContain(why);
@@ -64,6 +65,7 @@ describe('a pause marker', () => {
 
   test.each([
     ['absent if the database was never paused', undefined, member, sighting],
+    ['over if the copy lacks later writes', 'over', { ...paused, lacksWrites: true }, sighting],
     ['paused if the database has not moved', 'paused', paused, sighting],
     ['moved if the database is on another server', 'moved', { ...paused, ...elsewhere }, sighting],
     [

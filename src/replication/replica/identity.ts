@@ -118,6 +118,11 @@ export interface IdentityStore {
    */
   verify: ((identity: ReplicaIdentity, deadlineMs: number) => Promise<ReplicaIdentity>) | undefined;
   readIdentity(options: CallOptions): Promise<ReplicaIdentity>;
+  /**
+   * Reports whether the change log lacks one of the last writes that this incarnation acknowledged to this gateway.
+   * Absent for in-memory replicas, where nothing else uses transaction IDs, so that `watermark` is enough.
+   */
+  lacksWrites?(identity: ReplicaIdentity, options: CallOptions): Promise<boolean>;
   /** Reads the database's wall clock, in Unix ms. Absent if the replica has no independent clock. */
   readClock?(options: CallOptions): Promise<number>;
   changeStatus(change: StatusChange, options: CallOptions): Promise<boolean>;

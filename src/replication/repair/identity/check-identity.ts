@@ -1,17 +1,24 @@
 import type { ServerLocation, ReplicaIdentity, Observation } from '../../replica/identity.ts';
 import { WrongDatabaseError } from '../../replica/wrong-database.ts';
 
+/** An identity, and the result of `IdentityStore.lacksWrites` if the database has been asked. */
+type ExaminedIdentity = ReplicaIdentity & { readonly lacksWrites?: boolean | undefined };
+
+const lostTransactions =
+  'the database has lost acknowledged transactions: it is an older copy, or its last commits were not flushed to disk';
+
 /**
  * Returns why a database may have lost acknowledged writes, or undefined if nothing suggests it. The signs are:
  *
  * - A different server or timeline. A promoted standby, a dump or a point-in-time restore can lack the last commits.
  * - A heartbeat counter lower than in the last observation.
+ * - A change log without a write that this gateway saw.
  * - A next transaction id that is not above an acknowledged one.
  *
- * The last sign also catches asynchronous commits lost in a crash. Only acknowledged transactions are compared.
+ * The last two signs also catch asynchronous commits lost in a crash. Only acknowledged transactions are compared.
  */
 export function findDataLoss(
-  identity: ReplicaIdentity,
+  identity: ExaminedIdentity,
   lastObservation: Observation | undefined,
 ): string | undefined {
   const moved = describeMove(identity.recordedLocation, identity.location);
@@ -19,19 +26,19 @@ export function findDataLoss(
   const rollback = findRollback(identity, lastObservation);
   if (rollback !== undefined) return rollback;
   if (!lastObservation || lastObservation.incarnation !== identity.incarnation) return undefined;
-  if (lastObservation.xid >= identity.nextXid)
-    return 'the database has lost acknowledged transactions: it is an older copy, or its last commits were not flushed to disk';
+  if (lastObservation.xid >= identity.nextXid) return lostTransactions;
   return describeMove(lastObservation, identity.location);
 }
 
-/** Detects an older or diverged copy from the identity row alone, on whichever server it is. */
+/** Detects an older or diverged copy from its contents alone, on whichever server it is. */
 function findRollback(
-  identity: ReplicaIdentity,
+  identity: ExaminedIdentity,
   lastObservation: Observation | undefined,
 ): string | undefined {
-  if (!lastObservation || lastObservation.heartbeat < identity.heartbeat) return undefined;
-  if (lastObservation.heartbeat > identity.heartbeat)
+  if (lastObservation && lastObservation.heartbeat > identity.heartbeat)
     return 'the database is an older copy: its heartbeat counter went backwards';
+  if (identity.lacksWrites) return lostTransactions;
+  if (lastObservation?.heartbeat !== identity.heartbeat) return undefined;
   return lastObservation.incarnation === identity.incarnation
     ? undefined
     : 'the database has diverged from the copy that was last seen';
@@ -45,7 +52,7 @@ function findRollback(
  * - `over`: the marker is obsolete, because the database was resumed or has been seen in a later state.
  */
 export function classifyPause(
-  identity: ReplicaIdentity,
+  identity: ExaminedIdentity,
   lastObservation: Observation | undefined,
 ): 'paused' | 'moved' | 'over' | undefined {
   if (identity.paused === undefined) return undefined;
@@ -66,7 +73,7 @@ export function classifyPause(
  * - `behind`: may have lost acknowledged writes.
  */
 export function classifyMember(
-  identity: ReplicaIdentity,
+  identity: ExaminedIdentity,
   lastObservation: Observation | undefined,
 ): { readonly kind: 'usable' | 'resumed' | 'moved' | 'behind'; readonly why?: string } {
   const pause = classifyPause(identity, lastObservation);

@@ -185,7 +185,8 @@ export class Incarnations {
     replica: GuardedReplica,
     { identity, lastObservation, deadlineMs }: Examination,
   ): Promise<boolean> {
-    const { kind, why = '' } = classifyMember(identity, lastObservation);
+    const lacksWrites = await replica.identityStore.lacksWrites?.(identity, { deadlineMs });
+    const { kind, why = '' } = classifyMember({ ...identity, lacksWrites }, lastObservation);
     if (kind === 'behind') await this.#startRepair(replica, { identity, why, deadlineMs });
     else if (kind === 'moved') await this.#adoptMovedDatabase(replica, identity, deadlineMs);
     else if (kind === 'resumed') await replica.identityStore.resume({ deadlineMs });

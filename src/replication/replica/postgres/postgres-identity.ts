@@ -29,12 +29,23 @@ export interface PostgresIdentityOptions {
   readonly shared?: SharedConnections;
 }
 
+/** A transaction that wrote a log row. `serverMs` is about when it was acknowledged, on the replica's clock. */
+interface LoggedCommit {
+  readonly incarnation: string;
+  readonly xid: bigint;
+  readonly serverMs: number;
+}
+
+/** Responses on several connections can overtake each other, so the last one need not be of the last commit. */
+const maxLoggedCommits = 32;
+
 export class PostgresIdentity implements IdentityStore {
   verify: IdentityStore['verify'];
   readonly #options: PostgresIdentityOptions;
   readonly #batcher: Batcher;
   #latest: ReplicaIdentity | undefined;
   #committed: { incarnation: string; xid: bigint } | undefined;
+  readonly #logged: LoggedCommit[] = [];
   #locationQuery = { server: true, timeline: true };
 
   constructor(options: PostgresIdentityOptions) {
@@ -74,11 +85,26 @@ export class PostgresIdentity implements IdentityStore {
     return connection.identity;
   }
 
-  recordCommit(xid: bigint, { identity: { incarnation } }: Connection): void {
+  recordCommit(xid: bigint, connection: Connection, kind?: { readonly isLogged?: true }): void {
+    const { incarnation } = connection.identity;
+    if (kind?.isLogged) {
+      const serverMs = this.#options.clock.nowMs() + connection.clockOffsetMs;
+      if (this.#logged.push({ incarnation, xid, serverMs }) > maxLoggedCommits)
+        this.#logged.shift();
+    }
     const before = this.#committed;
     // A late response from the former incarnation must not replace the watermark of the current one.
     const isNewer = before?.incarnation === incarnation ? xid > before.xid : this.watermark === 0n;
     if (isNewer) this.#committed = { incarnation, xid };
+  }
+
+  async lacksWrites({ incarnation }: ReplicaIdentity, options: CallOptions): Promise<boolean> {
+    const commits = this.#logged.filter((commit) => commit.incarnation === incarnation);
+    if (commits.length === 0) return false;
+    const xids = commits.map(({ xid }) => String(xid));
+    const values = [incarnation, xids, commits.map(({ serverMs }) => serverMs)];
+    const query = { statement: sql.findLostCommit, writes: false };
+    return (await this.run(query, values, options.deadlineMs)).length > 0;
   }
 
   async readIdentity({ deadlineMs }: CallOptions): Promise<ReplicaIdentity> {

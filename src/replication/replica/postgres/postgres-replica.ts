@@ -420,7 +420,7 @@ export class PostgresReplica implements Replica {
       connect: { url, clock, connectMs, lane },
       prepare: (force) => this.#migration.ensureMigrated(force),
       onConnected: (connection) => this.#onConnected(connection),
-      onCommitted: (xid, connection) => this.identityStore.recordCommit(xid, connection),
+      onCommitted: (...commit) => this.identityStore.recordCommit(...commit),
       onWritten: (calls) => this.#notifier.schedule(calls),
     });
   }

@@ -24,6 +24,10 @@ export interface BatcherOptions {
   /** Runs before a new connection is used. If it rejects, the connection is closed and waiting calls get the error. */
   readonly onConnected: (connection: Connection) => Promise<void>;
   /** Called with the ID of each acknowledged write transaction. */
-  readonly onCommitted?: (xid: bigint, connection: Connection) => void;
+  readonly onCommitted?: (
+    xid: bigint,
+    connection: Connection,
+    kind: { readonly isLogged?: true },
+  ) => void;
   readonly onWritten: (calls: readonly { readonly key: string }[]) => void;
 }

@@ -250,7 +250,7 @@ export class Batcher {
       observeClock(kind, rows, { connection, sentMs, receivedMs: clock.nowMs() });
       assertSameIncarnation(kind, rows, connection);
       const xid = committedXid(kind, rows);
-      if (xid !== undefined) this.#options.onCommitted?.(xid, connection);
+      if (xid !== undefined) this.#options.onCommitted?.(xid, connection, kind);
       const fenceErrorFor = createFenceCheck(kind, rows);
       const replies = kind.replies(rows, calls);
       const refused = metered.refusedAmong(rows);

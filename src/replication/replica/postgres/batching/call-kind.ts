@@ -58,6 +58,8 @@ export interface CallKind<Call, Reply> {
   readonly incarnationColumn?: number;
   /** Index of the result column with the transaction ID, or the negated fence if it blocked the write. */
   readonly xidColumn?: number;
+  /** True if a transaction whose ID is returned has written a log row. */
+  readonly isLogged?: true;
   /** Set if the rows hold cells, which are then charged to the request. Their first column must be their position. */
   readonly cells?: {
     /** Returns the number of positions that the call takes. Default: 1. */

@@ -87,6 +87,7 @@ function rowsOf({ next, terms, removedBytes = 0 }: WriteCall): number {
 export const cellWriteDefaults = {
   writes: true,
   locksRow: true,
+  isLogged: true,
   keyOf,
   epochOf,
   sizeOf: ({ next, terms, removedBytes = 0 }: WriteCall) =>

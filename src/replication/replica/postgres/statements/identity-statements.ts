@@ -40,6 +40,21 @@ export function identify({ server, timeline }: LocationQuery): Statement {
   };
 }
 
+/**
+ * Returns a row if the incarnation $1 lacks the log rows of one of the transactions $2, which it acknowledged at the
+ * times $3. If the server has started since, a row from after its start belongs to another transaction with that ID.
+ * A log without an earlier row shows nothing, because it may have been emptied by hand.
+ */
+export const findLostCommit: Statement = {
+  name: 'quorate_find_lost_commit',
+  text: `
+    select 1 from replica r, changes_trimmed t, unnest($2::xid8[], $3::float8[]) as i (xid, at_ms)
+    where r.incarnation = $1::uuid and t.xid <= i.xid and (select c.xid from changes c order by c.xid limit 1) < i.xid
+      and (select c.at < pg_postmaster_start_time() or pg_postmaster_start_time() < to_timestamp(i.at_ms / 1000)
+        from changes c where c.xid = i.xid limit 1) is not true
+    limit 1`,
+};
+
 /** Reads the server's wall time, in Unix ms. */
 export const readClock: Statement = {
   name: 'quorate_read_clock',
