@@ -11,7 +11,7 @@ const directory = mkdtempSync(join(tmpdir(), 'quorate-guide-'));
 let quorate;
 
 beforeAll(async () => {
-  const [, example] = /```ts\n([^]*?)```/.exec(
+  const [, example] = /## Keys and values[^]*?```ts\n([^]*?)```/.exec(
     readFileSync(pathOf('docs/guides/extensions.md'), 'utf8'),
   );
   const source = example
