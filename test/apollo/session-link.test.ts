@@ -190,6 +190,28 @@ describe('accumulated event tokens', () => {
     expect(session.token.split(',')).toHaveLength(8);
   });
 
+  test.each([
+    [1_000, 10],
+    [32, 8_194],
+    [40, 65_536],
+  ])('never make a request too large, with %i of %i characters', async (count, length) => {
+    const { send, requests, link, session } = start();
+    const events = send(changes);
+    for (let at = 0; at < count; at++) events.respond(event(`${at}`.padEnd(length, 'x')));
+    const operation = sendThrough(link, query);
+    const covered = new Set<string>();
+    for (let at = 1; at < requests.length; at++) {
+      const sent = String(requests[at]!.extension());
+      expect([sent.length < 280_000, sent.split(',').length <= 32]).toEqual([true, true]);
+      for (const token of sent.split(',')) covered.add(token);
+      requests[at]!.respond(done, { extension: 'joined' });
+      await settled();
+    }
+    expect([operation.error, session.token]).toEqual([undefined, 'joined']);
+    expect(names(requests).filter((name) => !name)).toHaveLength(2);
+    expect(covered.size).toBe(count + 1);
+  });
+
   test('are kept if merging fails, and the operation fails', async () => {
     const { send, requests, link, session } = start();
     const events = send(changes);

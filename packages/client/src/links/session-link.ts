@@ -31,12 +31,11 @@ export interface SessionLinkOptions extends SessionTokensOptions {
 const sessionHeader = 'quorate-session';
 /** Many proxies reject header lines over 8 KB, and some reject lines over 4 KB. */
 const maxHeaderChars = 4_000;
-/** The maximum number of tokens that a gateway accepts in one request. */
-const maxTokensPerRequest = 32;
 const maxOperationsLimit = 28;
 /** Above this many tokens, a busy subscription merges them without waiting for the next operation. */
 const eagerJoinThreshold = 16;
-const maxJoinRounds = 10;
+/** The limit on merges after which there are no fewer tokens, because events keep adding more. */
+const maxFutileJoins = 10;
 
 type Operation = ApolloLink.Operation;
 type Result = ApolloLink.Result;
@@ -127,7 +126,7 @@ export class SessionLink extends ApolloLink {
         unsubscribe = () => subscription.unsubscribe();
       };
       const release = this.#limiter.acquire(() => {
-        if (this.#tokens.count <= maxTokensPerRequest) exchange();
+        if (this.#tokens.fitsInRequest) exchange();
         else
           this.#join(operation, forward).then(exchange, (error: unknown) => observer.error(error));
       });
@@ -147,13 +146,15 @@ export class SessionLink extends ApolloLink {
   }
 
   async #joinAll(template: Operation, forward: ApolloLink.ForwardFunction): Promise<void> {
-    for (let round = 0; round < maxJoinRounds; round++) {
+    for (let futile = 0; futile < maxFutileJoins;) {
+      const { count } = this.#tokens;
       const joining = this.#exchange(createJoinOperation(template), forward);
       await new Promise<void>((complete, error) => joining.subscribe({ complete, error }));
-      if (this.#tokens.count <= maxTokensPerRequest) return;
+      if (this.#tokens.fitsInRequest) return;
+      if (this.#tokens.count >= count) futile++;
     }
     throw new Error(
-      `The session still has ${this.#tokens.count} tokens after ${maxJoinRounds} attempts to merge them (limit ${maxTokensPerRequest} per request). Try again, or start a new session.`,
+      `The session still has ${this.#tokens.count} tokens after ${maxFutileJoins} attempts to merge them, which is too many for one request. Try again, or start a new session.`,
     );
   }
 
@@ -191,11 +192,11 @@ export class SessionLink extends ApolloLink {
 
   /** Attaches the tokens to an operation. Returns a function that reports which tokens were actually sent. */
   #attach(operation: Operation): () => string {
-    const text = this.#tokens.oldest(maxTokensPerRequest);
+    const text = this.#tokens.sendable;
     let sent = text;
     // Read the tokens at serialization time, so that a reconnected socket sends the latest ones.
     const toJSON = () => {
-      sent = this.#tokens.oldest(maxTokensPerRequest);
+      sent = this.#tokens.sendable;
       return needsExtension(operation) ? [sent] : sent;
     };
     operation.extensions = { ...operation.extensions, session: { toJSON } };

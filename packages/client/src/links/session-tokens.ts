@@ -26,6 +26,9 @@ export interface SessionTokensOptions {
   readonly storageKey?: string | undefined;
 }
 
+/** A gateway accepts 32 tokens in one request. The characters fit as many full ones; older gateways issue longer ones. */
+const requestLimits = { tokens: 32, chars: 270_000 };
+
 /**
  * The set of tokens that together cover everything a session has observed.
  *
@@ -52,16 +55,28 @@ export class SessionTokens {
 
   /** All tokens, comma-separated. Empty for a new session. */
   get text(): string {
-    return this.oldest(Infinity);
+    return [...this.#tokens].join(',');
   }
 
   get count(): number {
     return this.#tokens.size;
   }
 
-  /** Returns the oldest `count` tokens, comma-separated. */
-  oldest(count: number): string {
-    return [...this.#tokens].slice(0, count).join(',');
+  /** The oldest tokens that fit in one request, comma-separated. */
+  get sendable(): string {
+    return this.#oldest().join(',');
+  }
+
+  get fitsInRequest(): boolean {
+    return this.#oldest().length === this.count;
+  }
+
+  #oldest(): readonly string[] {
+    let chars = 0;
+    // A token that is too long by itself is sent too, so that the gateway rejects it and it is dropped.
+    return [...this.#tokens]
+      .slice(0, requestLimits.tokens)
+      .filter((token, at) => (chars += token.length) <= requestLimits.chars || at < 2);
   }
 
   /** Replaces the tokens that an operation sent with the token in its response. */
