@@ -5,7 +5,7 @@ import { EventQueue } from '../../src/data/feed/subscription/event-queue.ts';
 import { simulated } from '../feed/simulated.ts';
 import { admin } from './support.ts';
 
-const entry = (key, value) => ({ key, live: [{ value }] });
+const entry = (key, value) => ({ key, cell: { siblings: [] }, live: [{ value }] });
 const changed = (key, value) => ({ __typename: 'EntryChanged', entry: entry(key, value) });
 const skipped = (key, value) => ({ __typename: 'EntryLeft', key, skipped: entry(key, value) });
 const unavailable = new StoreError('QUORUM_UNAVAILABLE', 'No quorum.');

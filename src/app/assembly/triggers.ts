@@ -9,6 +9,7 @@ import {
   reportTriggers,
 } from '../../data/schemas/triggers/trigger-reports.ts';
 import { createDeletionGuard } from '../../data/schemas/triggers/unseen-deletions.ts';
+import { SessionManager } from '../../data/service/sessions/session-manager.ts';
 import type { CascadeOptions } from './cascades.ts';
 import { openSchemas } from './schemas.ts';
 import type { AssembledStore } from './store.ts';
@@ -26,6 +27,7 @@ export function startTriggers(
   store.health.listTriggers = () => listTriggerBacklogs(records);
   purgeGuard.isUnseen = createDeletionGuard({ clock: coordinator.clock, records, schemas });
   if (handlers.names.length === 0) return undefined;
-  const deps = { coordinator, cluster, directory, store, schemas, records, signer };
+  const sessions = new SessionManager({ coordinator, cluster, directory, signer });
+  const deps = { coordinator, cluster, directory, store, schemas, records, sessions };
   return followTriggers({ ...deps, handlers, sources, onWork });
 }

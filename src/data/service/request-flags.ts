@@ -46,7 +46,8 @@ export interface IndexFlags extends ScanFlags {
 export interface FeedFlags {
   /**
    * Set by the change feed, which names a quorum or ALL. The read finishes the committed transactions that it meets, so
-   * that every state it returns is also in the logs (docs/internals/change-feed.md).
+   * that every state it returns is also in the logs (docs/internals/change-feed.md). The feed ignores the
+   * read's token, so nothing is evicted to make that fit.
    */
   readonly finishesIntents?: boolean | undefined;
 }

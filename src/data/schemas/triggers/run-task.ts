@@ -12,10 +12,11 @@ import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { detachedVector } from '../../service/cache/sizes.ts';
-import { signSessionForEntry, tokenLimits } from '../../service/sessions/session-token.ts';
-import type { Signer } from '../../service/signing/signer.ts';
+import type { SessionManager } from '../../service/sessions/session-manager.ts';
+import { hasShortToken } from '../../service/sessions/session-size.ts';
+import { sessionOfEntry } from '../../service/sessions/session-token.ts';
 import type { Entry, Store } from '../../service/store.ts';
-import { checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
+import { cascadeTimeoutMs, checkFallbacks, readOptions, uncached } from '../cascades/reads.ts';
 import { maxDepth, nothingKnown, type Causes, type Known } from './causes.ts';
 import { nextTurnMs, retryOf } from './retries.ts';
 import type { Task } from './task-queue.ts';
@@ -46,7 +47,7 @@ export interface RunDeps {
   /** The store below access rules and quotas. */
   readonly store: Store;
   readonly handlers: Handlers;
-  readonly signer: Signer;
+  readonly sessions: SessionManager;
   readonly causes: Causes;
   /** By `recentKey`. */
   readonly recent: LRUCache<string, Recent>;
@@ -83,7 +84,7 @@ export function isConflict({ code }: HandlerFailure): boolean {
 
 /** Returns the state that a majority holds of each key, or undefined where it cannot be read. */
 export async function readRecords(
-  { store, signer }: RunDeps,
+  { store, sessions }: RunDeps,
   keyspace: Keyspace,
   keys: readonly string[],
   level: 'QUORUM' | 'ALL' = 'QUORUM',
@@ -98,37 +99,23 @@ export async function readRecords(
     if (!result || result instanceof Error) return undefined;
     const { entry, receipt } = result;
     if (entry.keyspace.storageName !== storageName) return undefined;
-    return { entry, receipt, session: () => signSessionForEntry(signer, tenant, entry) };
+    return { entry, receipt, session: () => sessions.sign(tenant, sessionOfEntry(entry)) };
   });
 }
 
-/**
- * The dependencies of several versions may not fit in one token, and a read of that record alone makes them fit. If
- * they are out of reach, the record still gets to its handler, whose store calls then fail for that reason.
- */
+/** If its dependencies are out of reach, the record still gets to its handler, whose store calls then fail for that reason. */
 async function withFittedToken(
-  { store }: RunDeps,
+  { sessions }: RunDeps,
   read: RecordRead | undefined,
-  level: 'QUORUM' | 'ALL',
 ): Promise<RecordRead | undefined> {
-  if (!read || read.entry.cell.siblings.filter((one) => one.dependencies?.length).length <= 1)
-    return read;
-  const { keyspace, key } = read.entry;
-  const { tenant, name, storageName } = keyspace;
-  try {
-    const options = readOptions(keyspace, level);
-    const own = await store.get({ tenant }, { keyspace: name, key }, options, uncached);
-    if (own.entry.keyspace.storageName !== storageName) return undefined;
-    return { entry: own.entry, receipt: own.receipt, session: () => own.session };
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    const session = (): string => {
-      const token = read.session();
-      if (token.length > tokenLimits.bytes) throw error;
-      return token;
-    };
-    return { ...read, session };
-  }
+  if (!read || hasShortToken(read.entry)) return read;
+  const session = await sessions.fitEntryToken(read.entry, cascadeTimeoutMs).then(
+    (token) => () => token,
+    (error: unknown) => () => {
+      throw error;
+    },
+  );
+  return { ...read, session };
 }
 
 export async function runTask(
@@ -143,7 +130,7 @@ export async function runTask(
     const dueMs = clock.monotonicMs() + backoffMs(rereadBackoff, task.rereads, random);
     return { ...done, rereads: task.rereads + 1, dueMs };
   };
-  const read = await withFittedToken(deps, batchRead, 'QUORUM');
+  const read = await withFittedToken(deps, batchRead);
   const isBehind = read !== undefined && !hasWrites(keyspace, pastOf(read.entry.cell), task.seen);
   // The write is usually still on its way to the other replicas.
   if (!read || (isBehind && task.rereads === 0)) return { next: reread(task) };
@@ -193,7 +180,7 @@ async function readFromAll(deps: RunDeps, keyspace: Keyspace, key: string) {
     unlessUnexpected,
   );
   const [read] = isDelivered ? await readRecords(deps, keyspace, [key], 'ALL') : [];
-  return withFittedToken(deps, read, 'ALL');
+  return withFittedToken(deps, read);
 }
 
 /** Returns undefined if this state of the record needs no call. */

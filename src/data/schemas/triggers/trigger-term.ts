@@ -23,7 +23,7 @@ import type { Coverage, Registration, TriggerRecords, TriggerState } from './tri
 
 export interface TermDeps extends Pick<
   RunDeps,
-  'coordinator' | 'cluster' | 'store' | 'handlers' | 'signer'
+  'coordinator' | 'cluster' | 'store' | 'handlers' | 'sessions'
 > {
   readonly directory: Directory;
   readonly schemas: Pick<SchemaLookup, 'reload'>;

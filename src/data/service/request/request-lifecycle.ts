@@ -163,8 +163,8 @@ export class RequestLifecycle {
   fitSession(scope: RequestScope, session: Session, entry?: Entry): Session | Promise<Session> {
     const clock = this.#deps.coordinator.hybridClock;
     const after = withLatestStamp(scope, session, { clock, entry });
-    if (this.#sessions.excessFloors(after).length === 0) return after;
-    const { plan } = scope.resolved;
+    const { plan, finishesIntents } = scope.resolved;
+    if (finishesIntents || this.#sessions.excessFloors(after).length === 0) return after;
     const isLocal = this.#sessions.quorums.isLocal(scope.keyspace, plan);
     return this.#sessions.fitToken(scope.caller.tenant, after, { plan, isLocal });
   }

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { detached } from '../../../base/runtime/detached.ts';
 import type { UnlistedQuorum } from '../../../replication/causality/cell.ts';
@@ -41,7 +42,7 @@ import {
   withRegionReserve,
   type TokenSpace,
 } from './session-size.ts';
-import { encodeFloor, verifySession, signSession } from './session-token.ts';
+import { encodeFloor, sessionOfEntry, verifySession, signSession } from './session-token.ts';
 import { bringToQuorum, evict, evictLocally, type EvictionDeps } from './eviction.ts';
 import { isUntracked, SessionQuorums } from './session-quorums.ts';
 import type { Entry, JoinOptions } from '../store.ts';
@@ -73,6 +74,8 @@ export class SessionManager {
   readonly #deps: SessionManagerDeps & EvictionDeps;
   /** A list passes one token to each of its relations, and to the lookups of their rules. */
   readonly #verified = new LRUCache<string, { tenant: string; session: Session }>({ max: 256 });
+  /** All subscribers of a key need the same token. */
+  readonly #entryTokens = new LRUCache<string, Promise<string>>({ max: 64 });
 
   constructor(deps: SessionManagerDeps) {
     this.quorums = new SessionQuorums(deps.cluster);
@@ -98,13 +101,33 @@ export class SessionManager {
     { unlisted }: JoinOptions = {},
   ): Promise<string> {
     const sessions = tokens.map((token) => this.verify(tenant, token));
-    const startMs = this.#deps.coordinator.clock.monotonicMs();
-    const plan = { need: 1, writeBack: false, startMs, deadlineMs: startMs + timeoutMs };
+    const plan = this.#planWithin(timeoutMs);
     const all = sessions.reduce(joinSessions, emptySession);
     if (unlisted === undefined)
       return this.sign(tenant, await this.fitToken(tenant, all, { plan, isLocal: true }));
     const hidden = this.verify(tenant, unlisted);
     return this.sign(tenant, await this.#coverUnlisted(tenant, all, { hidden, plan }));
+  }
+
+  /** Returns the token of a session that has seen only this entry, after evicting what does not fit. Rejects like `fitToken`. */
+  fitEntryToken(entry: Entry, timeoutMs: number): Promise<string> {
+    const { tenant, storageName } = entry.keyspace;
+    const dots = entry.cell.siblings.map(({ dot }) => dot);
+    const name = hash('sha256', JSON.stringify([tenant, storageName, entry.key, dots]));
+    const known = this.#entryTokens.get(name);
+    if (known) return known;
+    const options = { plan: this.#planWithin(timeoutMs), isLocal: true };
+    const token = Promise.resolve(this.fitToken(tenant, sessionOfEntry(entry), options)).then(
+      (session) => this.sign(tenant, session),
+    );
+    this.#entryTokens.set(name, token);
+    token.catch(() => this.#entryTokens.delete(name));
+    return token;
+  }
+
+  #planWithin(timeoutMs: number): Plan {
+    const startMs = this.#deps.coordinator.clock.monotonicMs();
+    return { need: 1, writeBack: false, startMs, deadlineMs: startMs + timeoutMs };
   }
 
   /**

@@ -2,8 +2,9 @@ import type { VersionVector } from '../../../replication/causality/version-vecto
 import type { Sibling } from '../../../replication/causality/cell.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { macBytes } from '../signing/mac.ts';
+import type { Entry } from '../store.ts';
 import { inheritDependencies, type Floor, type Session } from './session.ts';
-import { encodeFloor, encodeSession, tokenLimits } from './session-token.ts';
+import { encodeFloor, encodeSession, sessionOfEntry, tokenLimits } from './session-token.ts';
 
 /** The largest payload that fits in a token after base64 encoding, the `.` separator and the signature. */
 const maxPayloadBytes = Math.floor(
@@ -87,6 +88,16 @@ function maxEncodedBytes(dots: VersionVector): number {
 
 export function fitsInToken(session: Session): boolean {
   return certainlyFits(session, noReserve) || !exceedsLimits(sizeOf(session), noReserve);
+}
+
+/**
+ * Returns whether `sessionOfEntry` fits in a token. It runs for every event, and so does not measure the dependencies of
+ * a single version, which come from a token that had room for the key.
+ */
+export function hasShortToken(entry: Entry): boolean {
+  const { siblings } = entry.cell;
+  const isSingle = siblings.length <= 1 || siblings.filter((one) => one.dependencies).length <= 1;
+  return isSingle || fitsInToken(sessionOfEntry(entry));
 }
 
 /**

@@ -46,16 +46,17 @@ export function signSession(
   return signer.sign('session', [tenant], encodeSession(session));
 }
 
-/** Returns the token of a session that has seen only this entry. Feed events carry such tokens. */
-export function signSessionForEntry(
-  signer: Signer,
-  tenant: string,
-  { keyspace, key, cell }: Entry,
-): string {
+/** Returns a session that has seen only this entry. It lists the dependencies of all siblings, and so may not fit. */
+export function sessionOfEntry({ keyspace, key, cell }: Entry): Session {
   const at = { storageName: keyspace.storageName, key };
   const observed = { at, versions: cell.siblings, isOnAllReplicas: () => false };
   const stampUs = policies[keyspace.conflicts].isLww ? latestUs(cell.context) : 0;
-  return signSession(signer, tenant, afterObserving(withStamp(emptySession, stampUs), [observed]));
+  return afterObserving(withStamp(emptySession, stampUs), [observed]);
+}
+
+/** Returns the token of a feed event. Unless the entry `hasShortToken`, use `SessionManager.fitEntryToken`. */
+export function signSessionForEntry(signer: Signer, tenant: string, entry: Entry): string {
+  return signSession(signer, tenant, sessionOfEntry(entry));
 }
 
 /**

@@ -28,8 +28,8 @@ const descriptions: Record<TokenKind, string> = {
 };
 
 /**
- * Longer strings are rejected before any decoding. A feed event's session token can exceed the usual 8 KB, because it
- * includes up to 8 KB of dependencies per version. A MERGE context includes a fingerprint for each part of the
+ * Longer strings are rejected before any decoding. An older gateway's feed event can have a session token of more than
+ * the usual 8 KB. A MERGE context includes a fingerprint for each part of the
  * document.
  */
 const maxLengths: Partial<Record<TokenKind, number>> = { session: 65_536, context: 1_048_576 };
