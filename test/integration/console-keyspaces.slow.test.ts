@@ -1,97 +1,17 @@
-import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
-import { updateConsole } from '../../console/build.js';
+import { expect } from '@jest/globals';
+import { browserTest, openMenu } from '../support/browser.ts';
 import {
-  axeViolations,
-  browserTest,
-  hasBrowser,
-  launchBrowser,
-  openMenu,
-  openPage,
-  overflowPixels,
-} from '../support/browser.ts';
-import { send } from '../support/edge.ts';
-import { startRealEdge } from '../support/real-edge.ts';
+  button,
+  click,
+  expectAccessible,
+  field,
+  hasFocus,
+  link,
+  see,
+  setUpConsole,
+} from '../support/console.ts';
 
-let edge;
-let browser;
-let opened = [];
-let tenants = 0;
-beforeAll(async () => {
-  await updateConsole();
-  edge = await startRealEdge({}, { shared: true });
-  if (hasBrowser()) browser = await launchBrowser();
-});
-afterEach(async () => {
-  const pages = opened;
-  opened = [];
-  for (const { page } of pages) await page.close();
-  expect(pages.flatMap(({ blocked, problems }) => [...blocked, ...problems])).toEqual([]);
-});
-afterAll(async () => {
-  await browser?.close();
-  await edge.close();
-});
-
-async function run(query, options = {}) {
-  const { data, errors } = await send(edge, query, options);
-  expect(errors).toBeUndefined();
-  return Object.values(data)[0];
-}
-
-async function open(path, secret) {
-  const one = await openPage(browser, edge);
-  opened.push(one);
-  await one.page.setViewportSize({ width: 1400, height: 900 });
-  if (secret)
-    await one.page.addInitScript(
-      (key) => sessionStorage.setItem('quorate.credential', key),
-      secret,
-    );
-  await one.page.goto(`${edge.origin}/console#/${path}`);
-  return one.page;
-}
-
-/** Creates an empty tenant, and returns helpers that act in it. */
-async function newTenant() {
-  const name = `tenant-${++tenants}`;
-  await run(`mutation { createTenant(input: { name: "${name}" }) { name } }`);
-  const createKey = async (role) =>
-    (await run(`mutation { createApiKey(tenant: "${name}", role: ${role}) { secret } }`)).secret;
-  const headers = { authorization: `Bearer ${await createKey('ADMIN')}` };
-  const runHere = (query, variables = {}) => run(query, { headers, variables });
-  return {
-    name,
-    run: runHere,
-    open: async (path, role = 'ADMIN') => open(path, await createKey(role)),
-    create: (input) => runHere(`mutation { createKeyspace(input: { ${input} }) { id } }`),
-    push: (sdl) =>
-      runHere('mutation ($sdl: String!) { pushSchema(sdl: $sdl) { version } }', { sdl }),
-  };
-}
-
-const button = (scope, name) => scope.getByRole('button', { name, exact: true });
-const click = (scope, name) => button(scope, name).click();
-const link = (scope, name) => scope.getByRole('link', { name, exact: true });
-const see = (scope, text) => scope.getByText(text).first().waitFor();
-const field = (page, label) => page.getByLabel(label, { exact: true });
-const hasFocus = (locator) => locator.evaluate((element) => element === document.activeElement);
-
-/** Checks a narrow dark and a wide light screen. Set SCREENSHOTS to a folder to save both. */
-async function expectAccessible(page, name) {
-  const folder = process.env.SCREENSHOTS;
-  for (const [width, colorScheme, rules] of [
-    [390, 'dark', ['color-contrast']],
-    [1400, 'light'],
-  ]) {
-    await page.setViewportSize({ width, height: 900 });
-    await page.emulateMedia({ colorScheme });
-    if (folder)
-      await page.screenshot({ path: join(folder, `${name}-${width}.png`), fullPage: true });
-    const found = [await axeViolations(page, rules), await overflowPixels(page)];
-    expect([name, width, ...found]).toEqual([name, width, [], 0]);
-  }
-}
+const { open, newTenant } = setUpConsole();
 
 browserTest('an empty tenant shows the first step to every role, on every page', async () => {
   const tenant = await newTenant();
@@ -148,7 +68,7 @@ browserTest('a keyspace is created, configured and dropped', async () => {
   await expectAccessible(page, 'drop');
   await field(page, 'Type “create” to confirm').fill('create');
   await page.keyboard.press('Enter');
-  await see(page, 'No keyspaces yet');
+  await see(page, 'No models or keyspaces yet');
   expect(await stored()).toEqual([]);
 });
 

@@ -114,7 +114,7 @@ async function viewAs(page, sub, claims = '') {
 
 async function write(page, key, value) {
   await page.getByLabel('Key', { exact: true }).fill(key);
-  await page.getByLabel('Value').fill(value);
+  await page.getByLabel(/^Value/).fill(value);
   await click(page, 'Write');
 }
 
@@ -449,14 +449,14 @@ browserTest('signing in with a USER credential explains what to use instead', as
   await page.getByRole('navigation').waitFor();
   expect(await menu(page)).toEqual([
     'Data',
+    'Models',
+    'Indexes',
+    'Connect',
+    'Keyspaces',
     'Keys',
     'Conflicts',
     'Write',
-    'Keyspaces',
-    'Models',
-    'Indexes',
     'Levels',
-    'Connect',
     'Tenants',
   ]);
   expect(await button(page, 'View as user').count()).toBe(0);

@@ -74,7 +74,7 @@ browserTest(
 browserTest('a key is written at a level, and its receipt shows every replica', async () => {
   const { page, close } = await open('write/demo');
   await page.getByLabel('Key', { exact: true }).fill('receipt');
-  await page.getByLabel('Value').fill('9007199254740993');
+  await page.getByLabel(/^Value/).fill('9007199254740993');
   await page.getByLabel('Level').selectOption('ALL');
   await page.getByRole('button', { name: 'Write' }).click();
   await page.getByText(/^ALL: 3 replicas acknowledged/).waitFor();
@@ -112,7 +112,7 @@ browserTest("the outcome check uses the submitted key, not the form's current ke
     await route.fulfill({ json: { errors: [{ message: 'It may be written', extensions }] } });
   });
   await page.getByLabel('Key', { exact: true }).fill('sent');
-  await page.getByLabel('Value').fill('1');
+  await page.getByLabel(/^Value/).fill('1');
   await page.getByRole('button', { name: 'Write' }).click();
   const find = page.getByRole('button', { name: 'Check outcome' });
   await find.waitFor();
@@ -286,13 +286,13 @@ browserTest(
     await page.getByRole('navigation').waitFor();
     expect(await page.getByRole('navigation').getByRole('link').allInnerTexts()).toEqual([
       'Data',
-      'Keys',
-      'Conflicts',
-      'Keyspaces',
       'Models',
       'Indexes',
-      'Levels',
       'Connect',
+      'Keyspaces',
+      'Keys',
+      'Conflicts',
+      'Levels',
       'Tenants',
     ]);
     await page.getByRole('button', { name: 'Sign out' }).click();

@@ -14,6 +14,7 @@ export const actions = {
   'save the row': '',
   'delete the row': '',
   'write the rows': '',
+  'restore the version': '',
   'check the outcome': null,
   'create the keyspace': checkList,
   'save the settings': checkPage,

@@ -759,7 +759,7 @@ export type HistoryQueryVariables = Exact<{
 }>;
 
 
-export type HistoryQuery = { readonly history: { readonly complete: boolean, readonly versions: ReadonlyArray<{ readonly replacedAt: string | null, readonly transactionId: string | null, readonly version: { readonly dot: string, readonly deleted: boolean, readonly writtenAt: string, readonly json: string | null } }> } };
+export type HistoryQuery = { readonly history: { readonly complete: boolean, readonly versions: ReadonlyArray<{ readonly replacedAt: string | null, readonly transactionId: string | null, readonly version: { readonly dot: string, readonly deleted: boolean, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null } }> } };
 
 export type ListedKeyspaceFragment = { readonly name: string, readonly storesModel: boolean, readonly conflicts: ConflictPolicy, readonly partitioner: Partitioner, readonly replicationFactor: number, readonly defaultReadLevel: ConsistencyLevel, readonly defaultWriteLevel: ConsistencyLevel, readonly minimumReadLevel: ConsistencyLevel, readonly minimumWriteLevel: ConsistencyLevel, readonly maxValueBytes: number, readonly defaultTtlSeconds: number | null, readonly regions: ReadonlyArray<{ readonly region: string }> };
 
@@ -969,6 +969,27 @@ export type SchemaVersionQueryVariables = Exact<{
 
 
 export type SchemaVersionQuery = { readonly pushedSchema: { readonly history: ReadonlyArray<{ readonly sdl: string }> } | null };
+
+export type ParentsQueryVariables = Exact<{
+  keyspace: string;
+  keys: ReadonlyArray<string> | string;
+  consistency: ConsistencyLevel;
+}>;
+
+
+export type ParentsQuery = { readonly getMany: { readonly entries: ReadonlyArray<{ readonly key: string, readonly current: { readonly exists: boolean, readonly updatedAt: string | null } }> } };
+
+export type RestoreParentMutationVariables = Exact<{
+  keyspace: string;
+  key: string;
+  json?: string | null | undefined;
+  expect: Expectation;
+  ttlSeconds?: number | null | undefined;
+  idempotencyKey?: string | null | undefined;
+}>;
+
+
+export type RestoreParentMutation = { readonly compareAndSet: { readonly applied: boolean, readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -2086,6 +2107,7 @@ export const HistoryDocument = new TypedDocumentString(`
         dot
         deleted
         writtenAt
+        expiresAt
         json: value
       }
     }
@@ -2679,6 +2701,78 @@ export const SchemaVersionDocument = new TypedDocumentString(`
   }
 }
     `) as unknown as TypedDocumentString<SchemaVersionQuery, SchemaVersionQueryVariables>;
+export const ParentsDocument = new TypedDocumentString(`
+    query Parents($keyspace: String!, $keys: [String!]!, $consistency: ConsistencyLevel!) {
+  getMany(keyspace: $keyspace, keys: $keys, consistency: $consistency) {
+    entries {
+      key
+      current {
+        exists
+        updatedAt
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<ParentsQuery, ParentsQueryVariables>;
+export const RestoreParentDocument = new TypedDocumentString(`
+    mutation RestoreParent($keyspace: String!, $key: String!, $json: JSON, $expect: Expectation!, $ttlSeconds: Int, $idempotencyKey: String) {
+  compareAndSet(
+    keyspace: $keyspace
+    key: $key
+    value: $json
+    expect: $expect
+    ttlSeconds: $ttlSeconds
+    idempotencyKey: $idempotencyKey
+    keepChildren: true
+  ) {
+    applied
+    entry {
+      current {
+        ...State
+      }
+    }
+    receipt {
+      ...Receipt
+    }
+  }
+}
+    fragment State on Revision {
+  revision
+  exists
+  inConflict
+  updatedAt
+  expiresAt
+  context
+  siblings {
+    dot
+    writtenAt
+    expiresAt
+    json: value
+  }
+}
+fragment Receipt on Receipt {
+  level
+  region
+  stalenessMs
+  replicationFactor
+  required
+  answered
+  stale
+  repaired
+  hinted
+  overlapping
+  leader
+  elapsedMs
+  replicas {
+    replica
+    region
+    zone
+    role
+    status
+    elapsedMs
+    reason
+  }
+}`) as unknown as TypedDocumentString<RestoreParentMutation, RestoreParentMutationVariables>;
 export const RulesDocument = new TypedDocumentString(`
     query Rules($keyspace: String!) {
   keyspace(name: $keyspace) {

@@ -2,6 +2,7 @@ import type { Keyspace } from '../api/models.ts';
 import { ConnectModelsDocument, KeyspacesDocument } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
 import { KeyspaceSelect } from '../keys/keyspace-select.tsx';
+import { modelsFirst } from '../keyspaces/match-names.ts';
 import type { PageProps } from '../shell/page-props.ts';
 import { linkTo, navigate } from '../shell/route.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
@@ -21,7 +22,7 @@ export function ConnectPage(props: PageProps) {
   const { error, refetch } = list.error ? list : catalog;
   const data = list.data &&
     catalog.data && {
-      keyspaces: list.data.keyspaces,
+      keyspaces: modelsFirst(list.data.keyspaces),
       models: withoutAliases(JSON.parse(catalog.data.models.json) as CompiledSchema['models']),
     };
   return (

@@ -23,7 +23,10 @@ const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 /** Runs `save` for one edit at a time, with a writer that keeps the identity that the component was mounted with. */
 export function useEditor<Edit>(
   nameOf: (edit: Edit) => ActionName,
-  save: (writer: KeyWriter, edit: Edit) => Promise<Rejection | { readonly kind: 'written' }>,
+  save: (
+    writer: KeyWriter,
+    edit: Edit,
+  ) => Promise<Rejection | { readonly kind: 'written' } | undefined>,
 ): EditorState<Edit> {
   const [writer] = useState(() => new KeyWriter(pinRequest(), sleep));
   const [lastEdit, setLastEdit] = useState<Edit>();
@@ -32,7 +35,7 @@ export function useEditor<Edit>(
     setLastEdit(edit);
     setRejection(undefined);
     const result = await save(writer, edit);
-    if (result.kind === 'rejected') setRejection(result);
+    if (result?.kind === 'rejected') setRejection(result);
   });
   const reset = (): void => {
     writer.reset();

@@ -6,6 +6,7 @@ import {
   KeyDocument,
   PolicyDocument,
   PutDocument,
+  RestoreParentDocument,
   type ConsistencyLevel,
   type ReceiptFragment,
   type StateFragment,
@@ -25,6 +26,8 @@ export interface Write {
   readonly expiry?: Expiry;
   /** Sends a single attempt without an idempotency key, because a write with one always waits for a majority. */
   readonly withoutRetry?: boolean;
+  /** Makes a deleted record stop the cascade of its deletion instead of finishing it. It needs compare-and-set. */
+  readonly keepsChildren?: boolean;
 }
 
 /** The result of a write, with the key's state afterward. */
@@ -195,7 +198,8 @@ export class KeyWriter {
 
   async #compareAndSet(write: Write, { idempotencyKey, expiry }: Pending): Promise<WriteResult> {
     const { keyspace, key, json, baseState } = write;
-    const { compareAndSet } = await this.#request(CompareAndSetDocument, {
+    const document = write.keepsChildren ? RestoreParentDocument : CompareAndSetDocument;
+    const { compareAndSet } = await this.#request(document, {
       keyspace,
       key,
       ...expiry,

@@ -15,12 +15,19 @@ interface WriteErrorProps {
   readonly editor: Omit<EditorState<Target>, 'run'>;
   /** The message for a write that was rejected because the key had changed. Null if the page explains it elsewhere. */
   readonly rejected?: string | null;
+  /** Replaces the usual advice for some error codes. */
+  readonly advice?: Readonly<Record<string, string>> | undefined;
 }
 
 const unseenVersion = 'Nothing was changed: the key has a newer version that you have not seen.';
 
 /** Shows why the last write did not succeed, and offers to check its outcome if that is unknown. */
-export function WriteError({ keyspace, editor, rejected = unseenVersion }: WriteErrorProps) {
+export function WriteError({
+  keyspace,
+  editor,
+  rejected = unseenVersion,
+  advice,
+}: WriteErrorProps) {
   const { error, rejection, lastEdit, reset } = editor;
   const message = rejection?.isUncertain
     ? 'The key has changed, so the write was not retried. Its first attempt may have been applied.'
@@ -36,7 +43,7 @@ export function WriteError({ keyspace, editor, rejected = unseenVersion }: Write
     return <UniqueViolation error={error} keyspace={keyspace} />;
   if (isUncertain(error))
     return <UncertainWrite error={error} keyspace={keyspace} target={lastEdit} onNever={reset} />;
-  return <ErrorMessage error={error} advice={writeAdvice[error.code]} />;
+  return <ErrorMessage error={error} advice={advice?.[error.code] ?? writeAdvice[error.code]} />;
 }
 
 /** Replaces the default advice, which is for reads. */

@@ -13,6 +13,8 @@ import { plainText } from '../data/drafts.ts';
 
 /** A cell shows less than this, and a value can be a megabyte long. */
 const maxChars = 200;
+/** A narrow column can cut off a longer text. */
+const maxUncutChars = 16;
 
 /** Shows JSON text on one line. A string has quotes only if it could otherwise be taken for another value. */
 export function JsonValue({ json }: { readonly json: string | undefined }) {
@@ -22,7 +24,7 @@ export function JsonValue({ json }: { readonly json: string | undefined }) {
   const shown = text.length > maxChars ? `${text.slice(0, maxChars).toWellFormed()}…` : text;
   const type = isString ? 'string' : json === 'null' ? 'null' : 'literal';
   return (
-    <span class={`json-${type}`}>
+    <span class={`json-${type}`} title={shown.length > maxUncutChars ? shown : undefined}>
       <UserText>{shown}</UserText>
     </span>
   );

@@ -51,9 +51,7 @@ export function columnsOf(
   added: readonly string[] = [],
 ): readonly Column[] {
   const indexed = new Set(indexes.flatMap(({ fields }) => fields));
-  const own = model
-    ? model.shape.fields.map((field) => ({ ...typedColumn(field), shape: model.shape }))
-    : untypedColumns(observed, indexed, added);
+  const own = model ? typedColumns(model.shape) : untypedColumns(observed, indexed, added);
   const nested = [...indexed].filter((path) => !own.some(({ indexPath }) => indexPath === path));
   return [
     ...own,
@@ -63,12 +61,16 @@ export function columnsOf(
   ];
 }
 
+export function typedColumns(shape: RecordShape): readonly (Column & { readonly field: Field })[] {
+  return shape.fields.map((field) => ({ ...typedColumn(field), field, shape }));
+}
+
 function typedColumn(field: Field): Column {
   const path = `/${field.name}`;
   const { kind, name } = namedTypeOf(field.type);
   const isIndexable = kind !== 'object' && name !== 'JSON';
   const indexPath = field.type.kind === 'list' ? `${path}/*` : path;
-  return { path, label: currentName(field), indexPath: isIndexable ? indexPath : undefined, field };
+  return { path, label: currentName(field), indexPath: isIndexable ? indexPath : undefined };
 }
 
 function untypedColumns(
@@ -118,9 +120,13 @@ export function readOnlyReason({ field }: Column): string | undefined {
   return field?.isImmutable && 'This field is set when the row is created, and cannot change.';
 }
 
+export function isTime({ field }: Column): boolean {
+  return field?.type.kind === 'scalar' && field.type.name === 'DateTime';
+}
+
 /** Shortens the stored form of a DateTime, such as `2027-03-09 14:30 UTC`. Returns undefined for any other value. */
-export function shortTime({ field }: Column, json: string | undefined): string | undefined {
-  if (field?.type.kind !== 'scalar' || field.type.name !== 'DateTime') return undefined;
+export function shortTime(column: Column, json: string | undefined): string | undefined {
+  if (!isTime(column)) return undefined;
   const [, date, time] = /^"(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d\.\d{3})Z"$/.exec(json ?? '') ?? [];
   return time && `${date} ${time.replace(/(?::00)?\.000$/, '')} UTC`;
 }

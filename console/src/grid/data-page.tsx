@@ -9,19 +9,19 @@ import type { PageProps } from '../shell/page-props.ts';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { KeyspaceGrid } from './keyspace-grid.tsx';
 import { fromSearch } from './query/grid-query.ts';
-import type { CompiledSchema } from '../../../src/data/models/model.ts';
-import { withoutAliases } from '../../../src/data/models/aliases.ts';
-import { toLabeledShape } from '../../../src/data/models/current-names.ts';
+import { RecordPage } from './record-page.tsx';
+import { parseModels } from './source.ts';
 
 const modelsPollMs = 30_000;
 
 export function DataPage(props: PageProps) {
+  if (props.route.path.length > 1) return <RecordPage {...props} />;
   return (
     <KeyspacePage
       page="data"
       class="data-page"
       title="Data"
-      description="Browse and edit rows as they change. Open a key to see its replicas and history."
+      description="Browse and edit records as they change. Open one to see its history and undo a change."
       selected={props.route.path[0]}
     >
       {(keyspace) => <KeyspaceData key={keyspace.name} keyspace={keyspace} {...props} />}
@@ -35,12 +35,10 @@ function KeyspaceData({ keyspace, caller, route }: PageProps & { readonly keyspa
   const indexes = useIndexes(name, { poll: true });
   const catalog = useQuery(ModelShapesDocument, {}, modelsPollMs, requestAsSelf);
   const json = catalog.data?.models.json;
-  const model = useMemo(() => {
-    const listed = JSON.parse(json ?? '[]') as CompiledSchema['models'];
-    const found = withoutAliases(listed).find((each) => each.name === name);
-    // Rows come from the generic API, so they have the stored names.
-    return found && { ...found, shape: toLabeledShape(found.shape) };
-  }, [json, name]);
+  const model = useMemo(
+    () => parseModels(json ?? '[]').find((one) => one.name === name),
+    [json, name],
+  );
   if (indexes.data === null) return <UnknownKeyspace />;
   if (!indexes.data || !catalog.data) {
     const failed = [indexes, catalog].find(({ error }) => error);

@@ -1,15 +1,17 @@
 import type { ComponentChildren } from 'preact';
+import { useMemo, useRef } from 'preact/hooks';
 import { gatewayNowMs } from '../api/client.ts';
+import type { Keyspace } from '../api/models.ts';
 import type { Row } from '../data/paged-list.ts';
 import { versionsOf } from '../data/versions.ts';
-import { linkTo } from '../shell/route.ts';
 import { formatDuration, plural } from '../ui/format.ts';
 import { RelativeTime } from '../ui/relative-time.tsx';
 import { UserText } from '../ui/user-text.tsx';
 import { expiryOfKey } from '../data/expiry.ts';
 import { CellValue } from './cell-value.tsx';
-import { appliesTo, readOnlyReason, type Column } from './columns.ts';
+import { appliesTo, isTime, readOnlyReason, type Column } from './columns.ts';
 import { lostWrites } from './rows.ts';
+import { rowLink } from './source.ts';
 import { SelectCell, type Selection } from './use-selection.tsx';
 
 export interface RowActions {
@@ -20,7 +22,7 @@ export interface RowActions {
 }
 
 interface GridRowProps {
-  readonly keyspace: string;
+  readonly keyspace: Keyspace;
   readonly row: Row;
   readonly columns: readonly Column[];
   readonly showsExpiry: boolean;
@@ -32,10 +34,11 @@ interface GridRowProps {
 }
 
 export function GridRow(props: GridRowProps) {
-  const { keyspace, row, columns, showsExpiry, actions, selection, editorOf } = props;
+  const { keyspace, row, showsExpiry, actions, selection } = props;
+  const cells = useFieldCells(props);
   const { inConflict, siblings, updatedAt } = row.current;
   const lost = lostWrites(row.current);
-  const link = linkTo(['keys', keyspace, row.key]);
+  const link = rowLink(keyspace, row.key);
   return (
     <tr>
       {selection && (
@@ -48,9 +51,7 @@ export function GridRow(props: GridRowProps) {
         {inConflict && <span class="state warn">{siblings.length} versions</span>}
         {lost > 0 && <span class="state off">{plural(lost, 'lost write')}</span>}
       </th>
-      {columns.map((column) => (
-        <FieldCell key={column.path} {...{ row, column, actions }} editor={editorOf(row, column)} />
-      ))}
+      {cells}
       <td class="meta" tabIndex={-1}>
         {updatedAt !== null && <RelativeTime at={updatedAt} />}
       </td>
@@ -79,6 +80,31 @@ export function GridRow(props: GridRowProps) {
   );
 }
 
+/** A page can have thousands of cells. Preact skips a fragment that it has already rendered, so it is kept. */
+function useFieldCells({ row, columns, actions, editorOf }: GridRowProps) {
+  const latest = useRef({ row, actions });
+  latest.current = { row, actions };
+  const editors = columns.map((column) => editorOf(row, column));
+  const onEdit = (column: Column): void =>
+    latest.current.actions?.editCell(latest.current.row, column);
+  const content = `${row.current.inConflict} ${versionsOf(row.current).join()}`;
+  return useMemo(
+    () => (
+      <>
+        {columns.map((column, at) => (
+          <FieldCell
+            key={column.path}
+            {...{ row, column }}
+            editor={editors[at]}
+            onEdit={actions && onEdit}
+          />
+        ))}
+      </>
+    ),
+    [content, columns, !actions, editors.find(Boolean)],
+  );
+}
+
 interface RowButtonProps {
   readonly label: string;
   readonly row: Row;
@@ -100,19 +126,22 @@ function RowButton({ label, row, onClick }: RowButtonProps) {
   );
 }
 
-interface FieldCellProps extends Pick<GridRowProps, 'row' | 'actions'> {
+interface FieldCellProps {
+  readonly row: Row;
+  /** Undefined if the caller cannot write. */
+  readonly onEdit: ((column: Column) => void) | undefined;
   readonly column: Column;
   readonly editor: ComponentChildren;
 }
 
-function FieldCell({ row, column, actions, editor }: FieldCellProps) {
+function FieldCell({ row, column, editor, onEdit }: FieldCellProps) {
   const [json = '{}'] = versionsOf(row.current);
   const isEditable = !row.current.inConflict && !column.isNested && appliesTo(column, json);
   const reason = readOnlyReason(column);
   const edit = (event: Event): void => {
-    if (editor || !isEditable || !actions) return;
+    if (editor || !isEditable || !onEdit) return;
     event.preventDefault();
-    actions.editCell(row, column);
+    onEdit(column);
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     // The Enter that closes an editor must not open it again.
@@ -123,12 +152,12 @@ function FieldCell({ row, column, actions, editor }: FieldCellProps) {
     <td
       class={editor ? 'editing' : undefined}
       tabIndex={-1}
-      title={actions && reason}
-      aria-readonly={!isEditable || !actions || reason !== undefined}
+      title={onEdit && reason}
+      aria-readonly={!isEditable || !onEdit || reason !== undefined}
       onDblClick={edit}
       onKeyDown={onKeyDown}
     >
-      <div class="cell" aria-hidden={!!editor}>
+      <div class={isTime(column) ? 'cell time' : 'cell'} aria-hidden={!!editor}>
         <CellValue {...{ row, column }} />
       </div>
       {editor}

@@ -1,5 +1,5 @@
 import type { ComponentChildren, Ref } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { expiryOfKey } from '../data/expiry.ts';
 import type { Row } from '../data/paged-list.ts';
 import type { Column } from './columns.ts';
@@ -26,22 +26,40 @@ interface GridTableProps {
   readonly editorOf: (row: Row, column: Column) => ComponentChildren;
   /** Receives the element for the messages of a cell's editor. */
   readonly panel: Ref<HTMLDivElement>;
+  /** The column to move to. Each new object is a new request. */
+  readonly target: { readonly path: string } | undefined;
   /** Shown below the header if there are no rows. */
   readonly empty: ComponentChildren;
 }
+
+/** With more columns, each shows less of its text, so that more of them fit. */
+const maxWideColumns = 4;
 
 export function GridTable(props: GridTableProps) {
   const { source, columns, rows, isStale, query, scan, onQuery, actions, selection, editorOf } =
     props;
   const container = useRef<HTMLDivElement>(null);
   const handlers = useGridFocus(container);
-  const keyspace = source.keyspace.name;
+  const { keyspace } = source;
+  useEffect(() => {
+    const position = columns.findIndex(({ path }) => path === props.target?.path);
+    // The first header is the key's.
+    const header = position >= 0 && container.current?.querySelectorAll('th')[position + 1];
+    if (!header) return;
+    (header.querySelector('button') ?? header).focus({ preventScroll: true });
+    header.scrollIntoView({ block: 'nearest', inline: 'start' });
+  }, [props.target]);
   const showsExpiry = rows.some(({ current }) => expiryOfKey(current) !== null);
   const sorting = { source, query, scan, onQuery };
   return (
     <div ref={container} class="grid-frame">
-      <div class="grid-scroll">
-        <table role="grid" aria-label={`Rows of ${keyspace}`} aria-busy={isStale} {...handlers}>
+      <div class={columns.length > maxWideColumns ? 'grid-scroll dense' : 'grid-scroll'}>
+        <table
+          role="grid"
+          aria-label={`Rows of ${keyspace.name}`}
+          aria-busy={isStale}
+          {...handlers}
+        >
           <thead>
             <tr>
               {selection && (

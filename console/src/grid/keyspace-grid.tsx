@@ -42,6 +42,7 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
   const canWrite = mayWrite(caller);
   const selection = useSelection(source, rows, canWrite);
   const canManage = hasRole(caller, 'ADMIN');
+  const [target, setTarget] = useState<{ readonly path: string }>();
   const onQuery = (next: GridQuery, options?: { replace: boolean }): void =>
     navigate(linkTo(['data', keyspace.name], toSearch(next)), options);
   return (
@@ -50,6 +51,8 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
         {...{ source, columns, query, onQuery }}
         onAddRow={canWrite ? editing.addRow : undefined}
         onAddField={canWrite ? addField : undefined}
+        onGoToColumn={(path) => setTarget({ path })}
+        showsHistory={canManage}
       />
       <PlanNotice {...{ source, columns, plan, canManage, onIndexCreated }} />
       <LimitNotice
@@ -66,7 +69,7 @@ export function KeyspaceGrid({ caller, source, query, onIndexCreated }: Keyspace
       />
       <ListError list={found} />
       <GridTable
-        {...{ source, columns, rows, query, scan, onQuery, editorOf, panel, selection }}
+        {...{ source, columns, rows, query, scan, onQuery, editorOf, panel, selection, target }}
         isStale={rows.length > 0 && !found.isCurrent}
         actions={canWrite ? editing.actions : undefined}
         empty={
@@ -115,8 +118,13 @@ function useColumns(source: Source, rows: readonly Row[]) {
       ),
     [rows],
   );
+  // Rows render their cells again only if the columns are new.
+  const inputs = JSON.stringify([
+    [...observed.current],
+    source.indexes.map(({ fields }) => fields),
+  ]);
   return {
-    known: columnsOf(source, observed.current, added),
+    known: useMemo(() => columnsOf(source, observed.current, added), [source.model, inputs, added]),
     addField: (name: string) => setAdded([...added, name]),
     isTruncated: !source.model && observed.current.size > maxColumns,
   };

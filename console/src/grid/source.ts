@@ -1,6 +1,9 @@
+import { withoutAliases } from '../../../src/data/models/aliases.ts';
+import { toLabeledShape } from '../../../src/data/models/current-names.ts';
 import type { Model } from '../../../src/data/models/model.ts';
 import type { Index, Keyspace } from '../api/models.ts';
 import type { ConsistencyLevel } from '../api/operations.generated.ts';
+import { linkTo } from '../shell/route.ts';
 import { levelNames } from '../write/levels.ts';
 
 export interface GridModel extends Pick<Model, 'name' | 'names' | 'shape' | 'relations'> {
@@ -16,6 +19,17 @@ export interface Source {
   readonly indexes: readonly Index[];
   /** Whether the caller is a USER, whom the gateway records as the author of a new row. */
   readonly isUser: boolean;
+}
+
+/** Parses the result of the `models` query. Rows come from the generic API, so the shapes get the stored names. */
+export function parseModels(json: string): readonly GridModel[] {
+  const models = withoutAliases(JSON.parse(json) as readonly Model[]);
+  return models.map((model) => ({ ...model, shape: toLabeledShape(model.shape) }));
+}
+
+/** Returns the link to the page that shows one row and its history. */
+export function rowLink({ name, storesModel }: Keyspace, key: string): string {
+  return linkTo([storesModel ? 'data' : 'keys', name, key]);
 }
 
 function quorumOrAbove(minimum: ConsistencyLevel): ConsistencyLevel {

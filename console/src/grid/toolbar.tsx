@@ -2,6 +2,7 @@ import { useRef, useState } from 'preact/hooks';
 import { PrefixInput } from '../data/query-form.tsx';
 import { TextField } from '../ui/text-field.tsx';
 import type { Column } from './columns.ts';
+import { ColumnButton, HistoryButton } from './jump-buttons.tsx';
 import { ModalForm } from './modal-form.tsx';
 import { FilterDialog } from './query/filter-dialog.tsx';
 import type { GridQuery } from './query/grid-query.ts';
@@ -18,9 +19,13 @@ interface ToolbarProps {
   /** Both are undefined if the caller cannot write. */
   readonly onAddRow: (() => void) | undefined;
   readonly onAddField: ((name: string) => void) | undefined;
+  readonly onGoToColumn: (path: string) => void;
+  readonly showsHistory: boolean;
 }
 
-export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField }: ToolbarProps) {
+export function Toolbar(props: ToolbarProps) {
+  const { source, columns, query, onQuery, onAddRow, onAddField, onGoToColumn, showsHistory } =
+    props;
   const [dialog, setDialog] = useState<'filter' | 'sort' | 'field'>();
   const filterButton = useRef<HTMLButtonElement>(null);
   const onClose = (): void => setDialog(undefined);
@@ -52,7 +57,9 @@ export function Toolbar({ source, columns, query, onQuery, onAddRow, onAddField 
             Sort
           </button>
         )}
+        <ColumnButton columns={columns} onChoose={onGoToColumn} />
         <span class="actions">
+          {showsHistory && <HistoryButton source={source} />}
           {onAddField && !source.model && columns.length > 0 && (
             <button type="button" onClick={() => setDialog('field')}>
               Add field

@@ -1,18 +1,20 @@
 import { useEffect, useState } from 'preact/hooks';
-import { HistoryDocument, type HistoryQuery } from '../api/operations.generated.ts';
+import type { Keyspace } from '../api/models.ts';
+import { HistoryDocument } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
+import { toRestorable, type PastVersion, type Restorable } from '../restore/plan.ts';
+import { RestoreDialog } from '../restore/restore-dialog.tsx';
 import { ErrorMessage } from '../ui/error-message.tsx';
 import { RelativeTime } from '../ui/relative-time.tsx';
 import { UserText } from '../ui/user-text.tsx';
 import { Value } from './value.tsx';
 
-type PastVersion = HistoryQuery['history']['versions'][number];
-
 interface HistoryProps {
-  readonly keyspace: string;
+  readonly keyspace: Keyspace;
   readonly name: string;
   /** Incremented to trigger a refetch. */
   readonly refreshCount: number;
+  readonly onRestored: () => void;
 }
 
 const timeWindows: readonly (readonly [minutes: number, text: string])[] = [
@@ -22,10 +24,12 @@ const timeWindows: readonly (readonly [minutes: number, text: string])[] = [
 ];
 
 /** Shows a key's recent versions on a timeline. Versions whose bars overlap were in conflict. */
-export function History({ keyspace, name, refreshCount }: HistoryProps) {
+export function History({ keyspace, name, refreshCount, onRestored }: HistoryProps) {
+  const [chosen, setChosen] = useState<Restorable>();
+  const [restored, setRestored] = useState<Restorable>();
   const [minutes, setMinutes] = useState(60);
   const { data, isCurrent, error, refetch } = useQuery(HistoryDocument, {
-    keyspace,
+    keyspace: keyspace.name,
     key: name,
     minutes,
   });
@@ -35,6 +39,15 @@ export function History({ keyspace, name, refreshCount }: HistoryProps) {
   const { versions = [], complete = true } = data?.history ?? {};
   const nowMs = Date.now();
   const [startMs, endMs] = timeRangeOf(versions, nowMs);
+  const choose = (version: Restorable): void => {
+    setRestored(undefined);
+    setChosen(version);
+  };
+  const finish = (): void => {
+    setRestored(chosen);
+    setChosen(undefined);
+    onRestored();
+  };
   return (
     <section class="history" aria-busy={!isCurrent}>
       <h2>History</h2>
@@ -51,11 +64,28 @@ export function History({ keyspace, name, refreshCount }: HistoryProps) {
           ))}
         </select>
       </label>
+      {versions.some(({ replacedAt }) => replacedAt !== null) && (
+        <p class="muted">Open an earlier version to see its value or restore it.</p>
+      )}
       {error && <ErrorMessage error={error} onRetry={refetch} />}
-      {data && versions.length === 0 && <p class="muted">No writes in this time range.</p>}
+      {data && versions.length === 0 && (
+        <p class="muted">
+          No writes in this time range.
+          {minutes < 1440 && ' Choose a longer one to find older versions.'}
+        </p>
+      )}
+      <p role="status">
+        {restored && `Restored the version of ${new Date(restored.writtenAt).toLocaleString()}.`}
+      </p>
       <ol>
         {versions.map((past) => (
-          <VersionRow key={past.version.dot} past={past} {...{ startMs, endMs }} />
+          <VersionRow
+            key={past.version.dot}
+            past={past}
+            {...{ startMs, endMs }}
+            restorable={toRestorable(past, versions)}
+            onChoose={choose}
+          />
         ))}
       </ol>
       {!complete && (
@@ -63,6 +93,14 @@ export function History({ keyspace, name, refreshCount }: HistoryProps) {
           This history may be incomplete: a change log was unavailable or has more entries than can
           be shown.
         </p>
+      )}
+      {chosen && (
+        <RestoreDialog
+          {...{ keyspace, name }}
+          version={chosen}
+          onRestored={finish}
+          onClose={() => setChosen(undefined)}
+        />
       )}
     </section>
   );
@@ -72,9 +110,11 @@ interface VersionRowProps {
   readonly past: PastVersion;
   readonly startMs: number;
   readonly endMs: number;
+  readonly restorable: Restorable | undefined;
+  readonly onChoose: (version: Restorable) => void;
 }
 
-function VersionRow({ past, startMs, endMs }: VersionRowProps) {
+function VersionRow({ past, startMs, endMs, restorable, onChoose }: VersionRowProps) {
   const { version, replacedAt, transactionId } = past;
   const { writtenAt, deleted, json } = version;
   const toFraction = (ms: number): number => (ms - startMs) / (endMs - startMs);
@@ -105,6 +145,13 @@ function VersionRow({ past, startMs, endMs }: VersionRowProps) {
           </p>
         )}
         <Value json={json} />
+        {restorable && (
+          <p class="actions">
+            <button type="button" aria-haspopup="dialog" onClick={() => onChoose(restorable)}>
+              Restore this version
+            </button>
+          </p>
+        )}
       </details>
     </li>
   );

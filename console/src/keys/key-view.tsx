@@ -19,9 +19,10 @@ interface KeyViewProps {
   readonly keyspace: Keyspace;
   readonly name: string;
   readonly back: string;
+  readonly backLabel?: string;
 }
 
-export function KeyView({ caller, keyspace, name, back }: KeyViewProps) {
+export function KeyView({ caller, keyspace, name, back, backLabel = 'All keys' }: KeyViewProps) {
   const [level, setLevel] = useState(keyspace.defaultReadLevel);
   const variables = { keyspace: keyspace.name, key: name, consistency: level };
   const { data, error, refetch } = useQuery(KeyDocument, variables);
@@ -36,7 +37,7 @@ export function KeyView({ caller, keyspace, name, back }: KeyViewProps) {
   return (
     <section class="details" aria-label="Key">
       <a class="back" href={back}>
-        All keys
+        {backLabel}
       </a>
       <header>
         <h1 class="mono">
@@ -59,7 +60,7 @@ export function KeyView({ caller, keyspace, name, back }: KeyViewProps) {
       )}
       {hasRole(caller, 'ADMIN') && (
         <>
-          <History keyspace={keyspace.name} name={name} refreshCount={refreshCount} />
+          <History {...{ keyspace, name, refreshCount }} onRestored={refresh} />
           <Copies keyspace={keyspace.name} name={name} refreshCount={refreshCount} />
         </>
       )}

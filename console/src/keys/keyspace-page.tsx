@@ -14,7 +14,7 @@ interface KeyspacePageProps {
   readonly class: string;
   readonly title: string;
   readonly description: ComponentChildren;
-  /** The keyspace that the route names. Default: the tenant's first. */
+  /** The keyspace that the route names. Default: the tenant's first model, or else its first keyspace. */
   readonly selected: string | undefined;
   readonly children: (keyspace: Keyspace) => ComponentChildren;
 }

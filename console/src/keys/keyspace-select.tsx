@@ -24,13 +24,13 @@ export function KeyspaceSelect(props: KeyspaceSelectProps) {
   return (
     <div class="keyspace-select">
       <label>
-        Keyspace
+        {keyspaces.some(({ storesModel }) => storesModel) ? 'Model or keyspace' : 'Keyspace'}
         <input
           role="combobox"
           autocomplete="off"
           autocapitalize="off"
           spellcheck={false}
-          placeholder="Search keyspaces"
+          placeholder="Search by name"
           aria-autocomplete="list"
           aria-expanded={hasList}
           aria-controls={hasList ? id : undefined}

@@ -3,9 +3,10 @@ import { requestAsSelf, type RequestError } from '../api/client.ts';
 import type { Keyspace } from '../api/models.ts';
 import { KeyspacesDocument, OneKeyspaceDocument } from '../api/operations.generated.ts';
 import { useQuery } from '../api/use-query.ts';
+import { modelsFirst } from '../keyspaces/match-names.ts';
 
 export interface KeyspaceList {
-  /** Undefined until they have loaded. While `error` is set, it holds at most the selected keyspace. */
+  /** Models come first. Undefined until they have loaded. While `error` is set, it holds at most the selected keyspace. */
   readonly keyspaces: readonly Keyspace[] | undefined;
   readonly error: RequestError | undefined;
   readonly refetch: () => void;
@@ -39,7 +40,7 @@ export function useKeyspaces(selected: string | undefined): KeyspaceList {
   useEffect(() => {
     if (data) refetch();
   }, [selected]);
-  if (data) return { keyspaces: data.keyspaces, error: undefined, refetch };
+  if (data) return { keyspaces: modelsFirst(data.keyspaces), error: undefined, refetch };
   const fallback = lookup && one?.name === lookup.name ? [one] : undefined;
   return { keyspaces: fallback, error, refetch };
 }

@@ -15,6 +15,12 @@ export function matchNames<Item extends { readonly name: string }>(
     .sort((a, b) => rankOf(a) - rankOf(b));
 }
 
+export function modelsFirst<Item extends { readonly storesModel: boolean }>(
+  items: readonly Item[],
+): readonly Item[] {
+  return items.toSorted((a, b) => Number(b.storesModel) - Number(a.storesModel));
+}
+
 /** Returns up to `limit` names. If `current` would be cut off, it comes first. */
 export function firstNames(
   items: readonly { readonly name: string }[],

@@ -14,22 +14,23 @@ export function NoKeyspaces({ caller }: NoKeyspacesProps) {
   const isAdmin = hasRole(caller, 'ADMIN');
   return (
     <section class="empty no-keyspaces">
-      <h2>No keyspaces yet</h2>
+      <h2>No models or keyspaces yet</h2>
       <p>
-        A keyspace is a collection of keys with shared settings, like a table.{' '}
+        A model is a GraphQL type whose records get a typed API. A keyspace stores plain keys and
+        JSON values.{' '}
         {isAdmin
-          ? 'Create one to store JSON values, or define typed models, which create their own keyspaces.'
-          : 'Creating one requires the ADMIN role.'}
+          ? 'Most applications start with models.'
+          : 'Creating either requires the ADMIN role.'}
       </p>
       {caller.role !== 'USER' && (
         <div class="actions">
           {isAdmin && (
             <>
-              <a class="button primary" href={createKeyspaceLink}>
-                Create a keyspace
-              </a>
-              <a class="button" href={linkTo(['models'])}>
+              <a class="button primary" href={linkTo(['models'])}>
                 Define models
+              </a>
+              <a class="button" href={createKeyspaceLink}>
+                Create a keyspace
               </a>
             </>
           )}

@@ -1,6 +1,6 @@
-import type { Ref } from 'preact';
-import { useMemo } from 'preact/hooks';
-import { highlight, type Token } from './highlight.ts';
+import type { Ref, VNode } from 'preact';
+import { useMemo, useRef } from 'preact/hooks';
+import { highlight, type Block, type Token } from './highlight.ts';
 import type { Problem } from './push-schema.ts';
 
 interface CodeInputProps {
@@ -15,19 +15,14 @@ interface CodeInputProps {
  * the copy sets the height, so neither scrolls. Typing, undo and screen readers use only the text area.
  */
 export function CodeInput({ inputRef, text, problems, onChange }: CodeInputProps) {
-  const lines = useMemo(() => highlight(text), [text]);
+  const blocks = useRef<readonly Block[]>([]);
+  blocks.current = useMemo(() => highlight(text, blocks.current), [text]);
+  const lines = blocks.current.flatMap((block) => block.lines);
   const problemsByLine = Map.groupBy(problems, ({ line }) => line);
   return (
     <div class="code-input">
       <div class="code-lines" aria-hidden="true" inert>
-        {lines.map((tokens, index) => (
-          <Line
-            key={index}
-            number={index + 1}
-            tokens={tokens}
-            problems={problemsByLine.get(index + 1)}
-          />
-        ))}
+        {lines.map((tokens, index) => renderLine(tokens, index + 1, problemsByLine.get(index + 1)))}
       </div>
       <textarea
         ref={inputRef}
@@ -43,20 +38,42 @@ export function CodeInput({ inputRef, text, problems, onChange }: CodeInputProps
   );
 }
 
+/** Puts the cursor of a `CodeInput` at an offset, and scrolls its line to the top. */
+export function showOffset(input: HTMLTextAreaElement, offset: number): void {
+  input.setSelectionRange(offset, offset);
+  input.focus({ preventScroll: true });
+  const index = input.value.slice(0, offset).split('\n').length - 1;
+  input.previousElementSibling?.children[index]?.scrollIntoView({ block: 'start' });
+}
+
+const validLines = new WeakMap<readonly Token[], VNode>();
+
+/**
+ * Most lines survive a keystroke with the same tokens, and Preact skips a component's element that it has already
+ * rendered. A CSS counter numbers the valid lines, so that a new line does not change those below it.
+ */
+function renderLine(
+  tokens: readonly Token[],
+  number: number,
+  problems: readonly Problem[] | undefined,
+): VNode {
+  if (problems) return <Line key={tokens} {...{ tokens, number, problems }} />;
+  const line = validLines.get(tokens) ?? <Line key={tokens} tokens={tokens} />;
+  validLines.set(tokens, line);
+  return line;
+}
+
 interface LineProps {
-  readonly number: number;
   readonly tokens: readonly Token[];
-  readonly problems: readonly Problem[] | undefined;
+  readonly number?: number;
+  readonly problems?: readonly Problem[];
 }
 
 function Line({ number, tokens, problems }: LineProps) {
-  // Most lines survive a keystroke unchanged, and Preact skips an element that it has already rendered.
-  const content = tokens.map(({ kind, text }) => `${kind} ${text}`).join('\n');
-  const code = useMemo(() => renderTokens(tokens, problems), [content, problems]);
   return (
     <div>
       <span class={problems ? 'line-number invalid' : 'line-number'}>{number}</span>
-      {code}
+      {renderTokens(tokens, problems)}
     </div>
   );
 }

@@ -1,6 +1,7 @@
 import { useRef } from 'preact/hooks';
 import { ErrorMessage } from '../ui/error-message.tsx';
-import { CodeInput } from './code-input.tsx';
+import { CodeInput, showOffset } from './code-input.tsx';
+import { outlineOf } from './outline.ts';
 import { PushOutcome } from './push-outcome.tsx';
 import type { Problem, Schema } from './push-schema.ts';
 import { SchemaHistory } from './schema-history.tsx';
@@ -48,7 +49,13 @@ export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
             </button>
           )}
         </div>
-        <CodeInput inputRef={input} text={draft.sdl} problems={problems} onChange={editor.edit} />
+        <div class="outlined">
+          <Outline
+            sdl={draft.sdl}
+            onChoose={(offset) => input.current && showOffset(input.current, offset)}
+          />
+          <CodeInput inputRef={input} text={draft.sdl} problems={problems} onChange={editor.edit} />
+        </div>
         <div class="push-panel">
           <p class="actions">
             <button
@@ -79,5 +86,30 @@ export function SchemaEditor({ tenant, loaded, onPushed }: SchemaEditorProps) {
       </section>
       {saved.version > 1 && <SchemaHistory saved={saved} draft={draft} onLoad={load} />}
     </>
+  );
+}
+
+interface OutlineProps {
+  readonly sdl: string;
+  readonly onChoose: (offset: number) => void;
+}
+
+function Outline({ sdl, onChoose }: OutlineProps) {
+  // A text area has only line feeds, and offsets count its text.
+  const models = outlineOf(sdl.replace(/\r\n?/g, '\n'));
+  return (
+    <nav class="outline" aria-label="Outline">
+      <p>Models</p>
+      {models.length === 0 && <span class="muted">None yet</span>}
+      <ul>
+        {models.map(({ name, offset }, position) => (
+          <li key={position}>
+            <button type="button" class="quiet" title={name} onClick={() => onChoose(offset)}>
+              {name}
+            </button>
+          </li>
+        ))}
+      </ul>
+    </nav>
   );
 }

@@ -8,7 +8,7 @@ import { Navbar } from './navbar.tsx';
 import { pagesFor } from './pages.tsx';
 import { RoleContext } from './role-context.ts';
 import { useRoute } from './route.ts';
-import { useFirstStep } from './use-first-step.ts';
+import { useOutageRedirect } from './use-outage-redirect.ts';
 
 interface LayoutProps {
   readonly caller: Caller;
@@ -57,16 +57,16 @@ export function Layout({ caller: ownCaller, onSignOut }: LayoutProps) {
 }
 
 /**
- * Returns the requested page, or the caller's home page if the caller cannot open it. The URL is left as it is, so that
+ * Returns the requested page, or the home page if the caller cannot open it. The URL is left as it is, so that
  * the requested page returns when the user view ends.
  */
 function usePage(caller: Caller) {
   const { path, search } = useRoute();
   const [requested, ...rest] = path;
-  useFirstStep(requested === undefined && caller.role !== 'USER');
+  useOutageRedirect(requested === undefined && caller.role === 'OPERATOR');
   const allowed = pagesFor(caller);
   const find = (wanted?: string) => allowed.find(([pageName]) => pageName === wanted);
-  const [name = '', page] = find(requested) ?? find('cluster') ?? allowed[0] ?? [];
+  const [name = '', page] = find(requested) ?? allowed[0] ?? [];
   return { name, page, route: { path: rest, search } };
 }
 

@@ -19,7 +19,7 @@ import type { PageProps } from './page-props.ts';
 import { hasRole } from './roles.ts';
 
 /** The sections of the menu, in order. */
-export const groups = ['Browse', 'Schema', 'Operate', 'Access'] as const;
+export const groups = ['Application', 'Key-value', 'Operate', 'Access'] as const;
 
 interface Page {
   readonly title: string;
@@ -35,25 +35,21 @@ interface Page {
 
 const DataPage = lazyPage(async () => (await import('../grid/data-page.tsx')).DataPage);
 
-const browse = { group: 'Browse', allowsUsers: true, perKeyspace: true } as const;
+const application = { group: 'Application', perKeyspace: true } as const;
+const keyValue = { group: 'Key-value', allowsUsers: true, perKeyspace: true } as const;
 
-/** All pages by route name, in menu order. */
+/** All pages by route name, in menu order. The first is the home page. */
 const pages: Readonly<Record<string, Page>> = {
-  data: { ...browse, title: 'Data', role: 'READER', View: DataPage },
-  keys: { ...browse, title: 'Keys', role: 'READER', View: KeysPage },
-  conflicts: { ...browse, title: 'Conflicts', role: 'READER', View: ConflictsPage },
-  write: { ...browse, title: 'Write', role: 'WRITER', View: WritePage },
+  data: { ...application, title: 'Data', role: 'READER', allowsUsers: true, View: DataPage },
+  models: { title: 'Models', group: 'Application', role: 'READER', View: ModelsPage },
+  rules: { ...application, title: 'Rules', role: 'ADMIN', View: RulesPage },
+  indexes: { ...application, title: 'Indexes', role: 'READER', View: IndexesPage },
+  connect: { ...application, title: 'Connect', role: 'READER', View: ConnectPage },
 
-  keyspaces: { title: 'Keyspaces', group: 'Schema', role: 'READER', View: KeyspacesPage },
-  models: { title: 'Models', group: 'Schema', role: 'READER', View: ModelsPage },
-  indexes: {
-    title: 'Indexes',
-    group: 'Schema',
-    role: 'READER',
-    perKeyspace: true,
-    View: IndexesPage,
-  },
-  rules: { title: 'Rules', group: 'Schema', role: 'ADMIN', perKeyspace: true, View: RulesPage },
+  keyspaces: { title: 'Keyspaces', group: 'Key-value', role: 'READER', View: KeyspacesPage },
+  keys: { ...keyValue, title: 'Keys', role: 'READER', View: KeysPage },
+  conflicts: { ...keyValue, title: 'Conflicts', role: 'READER', View: ConflictsPage },
+  write: { ...keyValue, title: 'Write', role: 'WRITER', View: WritePage },
 
   cluster: { title: 'Cluster', group: 'Operate', role: 'OPERATOR', View: ClusterPage },
   topology: { title: 'Topology', group: 'Operate', role: 'OPERATOR', View: TopologyPage },
@@ -65,13 +61,6 @@ const pages: Readonly<Record<string, Page>> = {
     View: LevelsPage,
   },
 
-  connect: {
-    title: 'Connect',
-    group: 'Access',
-    role: 'READER',
-    perKeyspace: true,
-    View: ConnectPage,
-  },
   tenants: { title: 'Tenants', group: 'Access', role: 'READER', View: TenantsPage },
   audit: { title: 'Audit', group: 'Access', role: 'ADMIN', View: AuditPage },
 };

@@ -1,11 +1,13 @@
 import type { ComponentChildren } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useContext, useRef, useState } from 'preact/hooks';
 import type { Row } from '../../data/paged-list.ts';
+import { RoleContext } from '../../shell/role-context.ts';
+import { hasRole } from '../../shell/roles.ts';
 import { UserText } from '../../ui/user-text.tsx';
 import { readOnlyReason, type Column } from '../columns.ts';
 import type { RowActions } from '../grid-row.tsx';
 import { withPinned, withSaved } from '../rows.ts';
-import type { Source } from '../source.ts';
+import { rowLink, type Source } from '../source.ts';
 import { CellEditor } from './cell-editor.tsx';
 import { DeleteDialog } from './delete-dialog.tsx';
 import { RowForm } from './row-form.tsx';
@@ -74,7 +76,7 @@ export function useEditing({ source, columns, loaded, onWritten }: EditingOption
     addRow: () => start({ kind: 'form', row: undefined }),
     status: readOnlyColumn
       ? `Cannot edit ${readOnlyColumn.label}. ${readOnlyReason(readOnlyColumn)}`
-      : last && !edit && <Outcome {...last} />,
+      : last && !edit && <Outcome {...last} source={source} />,
     actions,
     editorOf,
     panel,
@@ -92,7 +94,14 @@ function withEditedCell(edit: Edit | undefined, rows: readonly Row[], columns: r
   };
 }
 
-function Outcome({ saved, edit }: { readonly saved: Saved; readonly edit: Edit }) {
+interface OutcomeProps {
+  readonly source: Source;
+  readonly saved: Saved;
+  readonly edit: Edit;
+}
+
+function Outcome({ source, saved, edit }: OutcomeProps) {
+  const isAdmin = hasRole({ role: useContext(RoleContext) }, 'ADMIN');
   const verb = edit.kind === 'delete' ? 'Deleted' : edit.row ? 'Saved' : 'Added';
   return (
     <>
@@ -100,6 +109,12 @@ function Outcome({ saved, edit }: { readonly saved: Saved; readonly edit: Edit }
       {saved.isRebased && ' Someone else’s changes to the row were kept.'}
       {edit.kind !== 'delete' && saved.current?.exists === false && ' It is not visible here.'}
       {saved.current?.inConflict && ' A concurrent write left it with conflicting versions.'}
+      {edit.kind === 'delete' && isAdmin && (
+        <>
+          {' '}
+          <a href={rowLink(source.keyspace, saved.key)}>Restore it from its history</a>
+        </>
+      )}
     </>
   );
 }
