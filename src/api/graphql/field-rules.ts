@@ -103,6 +103,8 @@ export const fieldRules = {
   Keyspace: {
     rules: { role: 'ADMIN' },
     levelStatistics: { role: 'READER' },
+    writesSince: { role: 'ADMIN' },
+    pastEntries: { role: 'ADMIN' },
   },
   Index: {
     progress: { role: 'READER' },

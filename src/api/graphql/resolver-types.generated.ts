@@ -560,6 +560,7 @@ export type Keyspace = Node & {
   readonly minimumWriteLevel: ConsistencyLevel;
   readonly name: Scalars['String']['output'];
   readonly partitioner: Partitioner;
+  readonly pastEntries: ReadonlyArray<_PastEntry>;
   readonly regions: ReadonlyArray<RegionCopies>;
   readonly replication: Replication;
   readonly replicationFactor: Scalars['Int']['output'];
@@ -571,6 +572,20 @@ export type Keyspace = Node & {
   readonly targetRegions?: Maybe<ReadonlyArray<RegionCopies>>;
   readonly targetReplicationFactor?: Maybe<Scalars['Int']['output']>;
   readonly version: Scalars['String']['output'];
+  readonly writesSince: _WritePage;
+};
+
+
+export type KeyspacePastEntriesArgs = {
+  keys: ReadonlyArray<_PastKeyInput>;
+};
+
+
+export type KeyspaceWritesSinceArgs = {
+  after?: InputMaybe<Scalars['Cursor']['input']>;
+  keys?: InputMaybe<ReadonlyArray<Scalars['String']['input']>>;
+  prefix?: InputMaybe<Scalars['String']['input']>;
+  time: Scalars['DateTime']['input'];
 };
 
 export type LeaderInfo = {
@@ -1690,6 +1705,33 @@ export type _KeyspaceStorage = {
   readonly replicas: ReadonlyArray<Scalars['ID']['output']>;
 };
 
+export type _LogRowInput = {
+  readonly replica: Scalars['String']['input'];
+  readonly row: Scalars['Float']['input'];
+};
+
+export type _LoggedWrite = {
+  readonly __typename?: '_LoggedWrite';
+  readonly deleted: Scalars['Boolean']['output'];
+  readonly key: Scalars['String']['output'];
+  readonly replica: Scalars['String']['output'];
+  readonly row?: Maybe<Scalars['Float']['output']>;
+  readonly transactionId?: Maybe<Scalars['ID']['output']>;
+  readonly writtenAtUs: Scalars['Float']['output'];
+};
+
+export type _PastEntry = {
+  readonly __typename?: '_PastEntry';
+  readonly key: Scalars['String']['output'];
+  readonly versions?: Maybe<ReadonlyArray<Sibling>>;
+};
+
+export type _PastKeyInput = {
+  readonly key: Scalars['String']['input'];
+  readonly rows: ReadonlyArray<_LogRowInput>;
+  readonly timeUs?: InputMaybe<Scalars['Float']['input']>;
+};
+
 export type _ReplicaStorage = {
   readonly __typename?: '_ReplicaStorage';
   readonly bytes: Scalars['Float']['output'];
@@ -1738,6 +1780,14 @@ export type _UpsertPlan = {
   readonly level: WritePlanLevel;
   readonly model: Scalars['String']['output'];
   readonly summary: Scalars['String']['output'];
+};
+
+export type _WritePage = {
+  readonly __typename?: '_WritePage';
+  readonly endCursor?: Maybe<Scalars['Cursor']['output']>;
+  readonly problem?: Maybe<Scalars['String']['output']>;
+  readonly unreadReplicas: ReadonlyArray<Scalars['String']['output']>;
+  readonly writes: ReadonlyArray<_LoggedWrite>;
 };
 
 
@@ -1967,12 +2017,17 @@ export type ResolversTypes = {
   WriteResolution: WriteResolution;
   _ClusterStorage: ResolverTypeWrapper<_ClusterStorage>;
   _KeyspaceStorage: ResolverTypeWrapper<_KeyspaceStorage>;
+  _LogRowInput: _LogRowInput;
+  _LoggedWrite: ResolverTypeWrapper<_LoggedWrite>;
+  _PastEntry: ResolverTypeWrapper<Omit<_PastEntry, 'versions'> & { versions?: Maybe<ReadonlyArray<ResolversTypes['Sibling']>> }>;
+  _PastKeyInput: _PastKeyInput;
   _ReplicaStorage: ResolverTypeWrapper<_ReplicaStorage>;
   _SchemaPushVersion: ResolverTypeWrapper<_SchemaPushVersion>;
   _TenantJob: ResolverTypeWrapper<_TenantJob>;
   _TenantJobKind: _TenantJobKind;
   _TenantStorage: ResolverTypeWrapper<_TenantStorage>;
   _UpsertPlan: ResolverTypeWrapper<_UpsertPlan>;
+  _WritePage: ResolverTypeWrapper<_WritePage>;
 };
 
 /** Mapping between all available schema types and the resolvers parents */
@@ -2094,11 +2149,16 @@ export type ResolversParentTypes = {
   WritePlan: WritePlan;
   _ClusterStorage: _ClusterStorage;
   _KeyspaceStorage: _KeyspaceStorage;
+  _LogRowInput: _LogRowInput;
+  _LoggedWrite: _LoggedWrite;
+  _PastEntry: Omit<_PastEntry, 'versions'> & { versions?: Maybe<ReadonlyArray<ResolversParentTypes['Sibling']>> };
+  _PastKeyInput: _PastKeyInput;
   _ReplicaStorage: _ReplicaStorage;
   _SchemaPushVersion: _SchemaPushVersion;
   _TenantJob: _TenantJob;
   _TenantStorage: _TenantStorage;
   _UpsertPlan: _UpsertPlan;
+  _WritePage: _WritePage;
 };
 
 export type ConsistencyDirectiveArgs = {
@@ -2475,6 +2535,7 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   minimumWriteLevel?: Resolver<ResolversTypes['ConsistencyLevel'], ParentType, ContextType>;
   name?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   partitioner?: Resolver<ResolversTypes['Partitioner'], ParentType, ContextType>;
+  pastEntries?: Resolver<ReadonlyArray<ResolversTypes['_PastEntry']>, ParentType, ContextType, RequireFields<KeyspacePastEntriesArgs, 'keys'>>;
   regions?: Resolver<ReadonlyArray<ResolversTypes['RegionCopies']>, ParentType, ContextType>;
   replication?: Resolver<ResolversTypes['Replication'], ParentType, ContextType>;
   replicationFactor?: Resolver<ResolversTypes['Int'], ParentType, ContextType>;
@@ -2486,6 +2547,7 @@ export type KeyspaceResolvers<ContextType = RequestContext, ParentType extends R
   targetRegions?: Resolver<Maybe<ReadonlyArray<ResolversTypes['RegionCopies']>>, ParentType, ContextType>;
   targetReplicationFactor?: Resolver<Maybe<ResolversTypes['Int']>, ParentType, ContextType>;
   version?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  writesSince?: Resolver<ResolversTypes['_WritePage'], ParentType, ContextType, RequireFields<KeyspaceWritesSinceArgs, 'time'>>;
   __isTypeOf?: IsTypeOfResolverFn<ParentType, ContextType>;
 };
 
@@ -2912,6 +2974,20 @@ export type _KeyspaceStorageResolvers<ContextType = RequestContext, ParentType e
   replicas?: Resolver<ReadonlyArray<ResolversTypes['ID']>, ParentType, ContextType>;
 };
 
+export type _LoggedWriteResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_LoggedWrite'] = ResolversParentTypes['_LoggedWrite']> = {
+  deleted?: Resolver<ResolversTypes['Boolean'], ParentType, ContextType>;
+  key?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  replica?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  row?: Resolver<Maybe<ResolversTypes['Float']>, ParentType, ContextType>;
+  transactionId?: Resolver<Maybe<ResolversTypes['ID']>, ParentType, ContextType>;
+  writtenAtUs?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
+};
+
+export type _PastEntryResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_PastEntry'] = ResolversParentTypes['_PastEntry']> = {
+  key?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+  versions?: Resolver<Maybe<ReadonlyArray<ResolversTypes['Sibling']>>, ParentType, ContextType>;
+};
+
 export type _ReplicaStorageResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_ReplicaStorage'] = ResolversParentTypes['_ReplicaStorage']> = {
   bytes?: Resolver<ResolversTypes['Float'], ParentType, ContextType>;
   id?: Resolver<ResolversTypes['ID'], ParentType, ContextType>;
@@ -2949,6 +3025,13 @@ export type _UpsertPlanResolvers<ContextType = RequestContext, ParentType extend
   level?: Resolver<ResolversTypes['WritePlanLevel'], ParentType, ContextType>;
   model?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
   summary?: Resolver<ResolversTypes['String'], ParentType, ContextType>;
+};
+
+export type _WritePageResolvers<ContextType = RequestContext, ParentType extends ResolversParentTypes['_WritePage'] = ResolversParentTypes['_WritePage']> = {
+  endCursor?: Resolver<Maybe<ResolversTypes['Cursor']>, ParentType, ContextType>;
+  problem?: Resolver<Maybe<ResolversTypes['String']>, ParentType, ContextType>;
+  unreadReplicas?: Resolver<ReadonlyArray<ResolversTypes['String']>, ParentType, ContextType>;
+  writes?: Resolver<ReadonlyArray<ResolversTypes['_LoggedWrite']>, ParentType, ContextType>;
 };
 
 export type Resolvers<ContextType = RequestContext> = {
@@ -3043,11 +3126,14 @@ export type Resolvers<ContextType = RequestContext> = {
   WritePlan?: WritePlanResolvers<ContextType>;
   _ClusterStorage?: _ClusterStorageResolvers<ContextType>;
   _KeyspaceStorage?: _KeyspaceStorageResolvers<ContextType>;
+  _LoggedWrite?: _LoggedWriteResolvers<ContextType>;
+  _PastEntry?: _PastEntryResolvers<ContextType>;
   _ReplicaStorage?: _ReplicaStorageResolvers<ContextType>;
   _SchemaPushVersion?: _SchemaPushVersionResolvers<ContextType>;
   _TenantJob?: _TenantJobResolvers<ContextType>;
   _TenantStorage?: _TenantStorageResolvers<ContextType>;
   _UpsertPlan?: _UpsertPlanResolvers<ContextType>;
+  _WritePage?: _WritePageResolvers<ContextType>;
 };
 
 export type DirectiveResolvers<ContextType = RequestContext> = {

@@ -3,6 +3,7 @@ import { signSessionForEntry } from '../../data/service/sessions/session-token.t
 import { createFeed, type Feed } from '../../data/feed/feed.ts';
 import type { FeedDeps } from '../../data/feed/feed-options.ts';
 import { isKeyMoving } from '../../data/feed/keyspaces/moves.ts';
+import { readCells } from '../../data/service/read/copies.ts';
 import { startTrimming } from '../../data/feed/trim.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import type { Log } from '../../base/runtime/log.ts';
@@ -23,6 +24,8 @@ export function feedTopology(assembled: AssembledStore) {
   const { cluster, topology, directory, deps } = assembled;
   return {
     epoch: () => cluster.topology.epoch,
+    topology: () => cluster.topology,
+    cellsOf: (keyspace, key) => readCells(deps.clock, cluster.placeKey(keyspace, key)),
     onAdopted: (listener) => cluster.onAdopted(listener),
     refreshTopology: () => cluster.refresh(),
     moveLog() {

@@ -1,5 +1,7 @@
 import type { Caller, Entry } from '../service/store.ts';
 import type { FeedMemory } from './feed-memory.ts';
+import type { PastEntry, PastKey } from './history/past-entries.ts';
+import type { WritePage, WritesSinceArguments } from './history/writes-since.ts';
 import type { KeyHistory } from './history/past-versions.ts';
 import type { LevelName } from '../metadata/levels.ts';
 import type { Conditions } from '../../replication/indexing/selection.ts';
@@ -114,6 +116,14 @@ export interface Feed {
     caller: Caller,
     args: { readonly keyspace: string; readonly key: string; readonly minutes: number },
   ): Promise<KeyHistory>;
+  /** Lists a page of the writes to a keyspace since a time. */
+  writesSince(caller: Caller, keyspace: string, args: WritesSinceArguments): Promise<WritePage>;
+  /** Returns the values that keys had before some of those writes. */
+  pastEntries(
+    caller: Caller,
+    keyspace: string,
+    keys: readonly PastKey[],
+  ): Promise<readonly PastEntry[]>;
   /** Ends all subscriptions and closes the feed's connections. */
   close(): Promise<void>;
 }

@@ -1,25 +1,21 @@
 import type { RegionQuorums } from '../../replication/coordinator/region-quorum.ts';
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
-import type { Signer } from '../service/signing/signer.ts';
 import type { Caller, Entry, Store } from '../service/store.ts';
 import type { Topology } from '../../replication/placement/membership.ts';
 import type { MoveLog } from '../../replication/placement/move-log.ts';
-import type { Clock } from '../../base/runtime/clock.ts';
 import { heapShareBytes } from '../../base/runtime/heap.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import type { Random } from '../../base/runtime/random.ts';
-import type { HolderDeps } from './keyspaces/holders.ts';
+import type { UndoDeps } from './history/undo-deps.ts';
 import type { FollowerLimits } from './keyspaces/keyspace-follower.ts';
 import type { LiveQueryLimits } from './query/live-query.ts';
 import type { SubscriptionLimits } from './subscription/contract.ts';
 
-export interface FeedDeps extends HolderDeps {
-  readonly clock: Clock;
+export interface FeedDeps extends UndoDeps {
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly signer: Signer;
   readonly store: Pick<Store, 'keyspace' | 'get' | 'getMany' | 'range' | 'find'>;
   /** Returns the IDs of the key's primaries. */
   readonly replicasOf: (keyspace: Keyspace, key: string) => readonly string[];
@@ -27,8 +23,6 @@ export interface FeedDeps extends HolderDeps {
   readonly regionsOf?: (keyspace: Keyspace, key: string) => RegionQuorums | undefined;
   /** This gateway's region. */
   readonly region?: string | undefined;
-  /** Reports whether a replica can serve reads. Default: true. */
-  readonly canServe?: (replica: string) => boolean;
   /** Default: always 0. */
   readonly epoch?: () => number;
   /** Registers a listener for every change of the topology. */

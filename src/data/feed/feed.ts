@@ -3,7 +3,7 @@ import { checkOpen, keyspaceNotFound } from '../metadata/keyspaces/keyspace-erro
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import type { Caller } from '../service/store.ts';
 import { StoreError } from '../../base/errors.ts';
-import { Limiter } from '../../base/runtime/limiter.ts';
+import { Limiter, QueueFullError } from '../../base/runtime/limiter.ts';
 import { BookmarkScheduler } from './subscription/bookmarks.ts';
 import type { ChangesArguments, Feed } from './change-event.ts';
 import { createSubscription, resumedEpoch } from './subscription/create-subscription.ts';
@@ -14,7 +14,9 @@ import { UnjoinedKeys } from './dedup/unjoined-keys.ts';
 import { FeedMemory } from './feed-memory.ts';
 import { feedDefaults, type FeedDeps, type FeedSettings } from './feed-options.ts';
 import { Hub } from './hub/hub.ts';
-import { readKeyHistory } from './history/key-history.ts';
+import { readKeyHistory, tooManySearchesError } from './history/key-history.ts';
+import { readPastEntries } from './history/past-entries.ts';
+import { readWritesSince } from './history/writes-since.ts';
 import { KeyspaceFollower, type Generation } from './keyspaces/keyspace-follower.ts';
 import { MoveHistory } from './keyspaces/moves.ts';
 import { SharedPolls } from './shared-polls.ts';
@@ -49,7 +51,6 @@ export function createFeed(deps: FeedDeps): RunningFeed {
   const keyspaceReader = (caller: Caller, name: string) => () => store.keyspace(caller, name);
   const versionReader = (tenant: string) => async (last?: number) =>
     deps.pollSchemaVersion?.(tenant, last);
-  const searchLimiter = new Limiter(searchLimits);
   const followers = new Set<KeyspaceFollower>();
   deps.onAdopted?.((before, after) => {
     const step = moves.record(before, after);
@@ -99,16 +100,35 @@ export function createFeed(deps: FeedDeps): RunningFeed {
       );
       return follower;
     },
-    async history(caller, args) {
-      const keyspace = await requireKeyspace(deps, caller, args.keyspace);
-      const replicas = deps.replicasOf(keyspace, args.key);
-      return readKeyHistory({ sources: deps.sources(), searchLimiter, replicas }, keyspace, args);
-    },
+    ...createSearches(deps),
     async close() {
       await Promise.all([...followers].map((follower) => follower.return()));
       unjoined.close();
       hub.close();
       localHub.close();
+    },
+  };
+}
+
+function createSearches(deps: FeedDeps): Pick<Feed, 'history' | 'writesSince' | 'pastEntries'> {
+  const searchLimiter = new Limiter(searchLimits);
+  const limited = <T>({ tenant }: Caller, search: () => Promise<T>): Promise<T> =>
+    searchLimiter.run(search, tenant).catch((error: unknown) => {
+      throw error instanceof QueueFullError ? tooManySearchesError() : error;
+    });
+  return {
+    async history(caller, args) {
+      const keyspace = await requireKeyspace(deps, caller, args.keyspace);
+      const replicas = deps.replicasOf(keyspace, args.key);
+      return readKeyHistory({ sources: deps.sources(), searchLimiter, replicas }, keyspace, args);
+    },
+    async writesSince(caller, name, args) {
+      const keyspace = await requireKeyspace(deps, caller, name);
+      return limited(caller, () => readWritesSince(deps, keyspace, args));
+    },
+    async pastEntries(caller, name, keys) {
+      const keyspace = await requireKeyspace(deps, caller, name);
+      return limited(caller, () => readPastEntries(deps, keyspace, keys));
     },
   };
 }

@@ -79,6 +79,12 @@ function mergingOnce(merge: typeof mergedVersions): (cell: Cell) => readonly Sib
   };
 }
 
+/** Returns the versions that give a key this value again if they are written in order. */
+export function versionsToRestore({ keyspace, live }: Entry): readonly Sibling[] {
+  // The merged document comes first, followed by the variants that lost.
+  return policies[keyspace.conflicts].merges ? live.slice(0, 1) : live.toReversed();
+}
+
 /** Returns whether concurrent writes left different values, which a client has to reconcile. */
 export function isInConflict({ keyspace, live, conflictSummary }: Entry): boolean {
   if (conflictSummary) return conflictSummary.inConflict;

@@ -1,4 +1,5 @@
 import type { Cell } from '../causality/cell.ts';
+import type { UndoLog } from './undo-log.ts';
 import type { WriteNotice } from './write-notice.ts';
 
 /**
@@ -90,7 +91,7 @@ export type ChangePage =
     };
 
 /** A connection to one change log. A call that times out rejects with a `ReplicaError` and ends the session. */
-export interface ChangeSession {
+export interface ChangeSession extends UndoLog {
   /** Returns the current position, which is after every write acknowledged before the call. */
   head(): Promise<ChangePosition>;
   read(position: ChangePosition, filter: ChangeFilter): Promise<ChangePage>;

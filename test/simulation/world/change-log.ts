@@ -17,6 +17,11 @@ import type { CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import { mayContain } from '../../../src/replication/replica/key-bloom-filter.ts';
 import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import type { PollRequest, PollResult } from '../../../src/replication/replica/change-poller.ts';
+import type {
+  ReplacedCell,
+  ScanQuery,
+  ScanStep,
+} from '../../../src/replication/replica/undo-log.ts';
 import { noticeOf } from '../../../src/replication/replica/write-notice.ts';
 import { toPollResult } from '../../support/memory-replica/memory-rows.ts';
 import type { Link } from './link.ts';
@@ -26,6 +31,7 @@ import { endOf, firstUnseen, isIn, type LoggedRow } from './transaction-log.ts';
 
 /** Small pages force reads to resume in the middle of a window. */
 const pageRows = 3;
+const scanRows = 20;
 const timeoutMs = 400;
 
 /**
@@ -141,6 +147,40 @@ class MemoryChangeSession implements ChangeSession {
         return { ...ref, cell, position, ...(expired && { expired }), ...(isLock && { isLock }) };
       });
     return { changes, complete: true };
+  }
+
+  /** It passes no row that is still uncommitted when it reaches its number, like the statement. */
+  scan({ ranges, ageMs, window }: ScanQuery): Promise<ScanStep> {
+    return this.#request(() => {
+      const { server, process } = this.#deps;
+      const { log, replica } = server;
+      const last = window?.last ?? log.rows.at(-1)?.seq ?? -1;
+      const after = window?.after ?? (this.#rowsSince(ageMs)[0]?.seq ?? last + 1) - 1;
+      const found = log.rows.filter(
+        ({ ref, seq, expired }) =>
+          seq > after && seq <= last && !expired && ranges.some((range) => isWithin(range, ref)),
+      );
+      const rows = found.slice(0, scanRows);
+      const { incarnation } = replica;
+      const lostMs = Math.max(log.restartedMs, log.trimmedMs);
+      return {
+        rows: rows.map(({ ref, seq, cell, isLock = false }) => ({ ...ref, seq, cell, isLock })),
+        window: { incarnation, after: found.length > scanRows ? rows.at(-1).seq : last, last },
+        isComplete:
+          lostMs < nowOf(process) - ageMs && incarnation === (window?.incarnation ?? incarnation),
+        statusAgeMs: replica.identityStore.latest.statusAgeMs,
+      };
+    });
+  }
+
+  replaced({ tenant, storageName }, seqs: readonly number[]): Promise<readonly ReplacedCell[]> {
+    return this.#request(() =>
+      this.#deps.server.log.rows
+        .filter(({ ref }) => ref.tenant === tenant && ref.storageName === storageName)
+        .filter(({ seq }) => seqs.includes(seq))
+        .slice(0, scanRows)
+        .map(({ seq, ref, replaced }) => ({ seq, key: ref.key, cell: replaced })),
+    );
   }
 
   since(ageMs: number): Promise<LogStart> {

@@ -23,6 +23,8 @@ export class TransactionLog {
   trimmed = firstId;
   /** Time of the last log restart. The log has no earlier rows. */
   restartedMs = -Infinity;
+  /** Time of the newest row that was trimmed. */
+  trimmedMs = -Infinity;
   readonly #running = new Set<number>();
   #nextId = usedId;
   #nextSeq = 0;
@@ -93,6 +95,7 @@ export class TransactionLog {
     const oldest = Math.min(this.#nextId, ...this.#running);
     const gone = this.rows.filter(({ atMs, xid }) => atMs < beforeMs && xid < oldest);
     this.trimmed = gone.reduce((mark, { xid }) => Math.max(mark, xid + 1), this.trimmed);
+    this.trimmedMs = gone.reduce((mark, { atMs }) => Math.max(mark, atMs), this.trimmedMs);
     this.rows = this.rows.filter((row) => !gone.includes(row));
     return gone.length;
   }

@@ -478,7 +478,8 @@ export class MemoryReplica implements Replica {
     const isLock = before !== undefined && isLockChange(before.cell, row.cell);
     const isRelisted = isLock && (before.isRetired === true || before.isRelisted === true);
     this.#rows.set(refName(row.ref), { ...row, emptied: before?.emptied ?? 0, isRelisted });
-    const marks = { ...removedBy(row, before), ...(isLock && { isLock }) };
+    const replaced = toLogged(before?.cell ?? emptyCell);
+    const marks = { ...removedBy(row, before), ...(isLock ? { isLock } : { replaced }) };
     this.changes.push({ ref: row.ref, cell: toLogged(row.cell), ...marks });
     this.identityStore.recordCommit();
   }

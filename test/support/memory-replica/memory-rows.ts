@@ -47,6 +47,8 @@ export interface MemoryChange {
   readonly expired?: true;
   readonly isLock?: true;
   readonly removedTerms?: readonly string[];
+  /** The cell before a write. */
+  readonly replaced?: Cell;
 }
 
 /** A copy of a replica's on-disk state. */

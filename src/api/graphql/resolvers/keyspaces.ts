@@ -3,6 +3,7 @@ import type {
   KeyspaceChanges,
   KeyspaceSettings,
 } from '../../../data/metadata/keyspaces/keyspace.ts';
+import { withReadMeter } from '../../../security/quotas/metered-reads.ts';
 import { tenantNameOf } from '../../../security/tenancy/principal.ts';
 import { orUndefined } from './arguments.ts';
 import { keyspaceId } from './global-id.ts';
@@ -34,6 +35,24 @@ export const keyspaceResolvers: Pick<Resolvers, 'Keyspace' | 'ReplicaInfo'> = {
     defaultMaxStalenessMs: ({ defaultMaxStalenessMs }) => defaultMaxStalenessMs ?? null,
     rules: ({ rules }) => rules ?? [],
     indexes: ({ name, indexes = [] }) => indexes.map((index) => ({ ...index, keyspace: name })),
+    async writesSince({ name }, { time, ...args }, { changes, principal, responseSize }) {
+      const page = await changes.writesSince(principal, name, {
+        ...args,
+        timeMs: Date.parse(time),
+      });
+      for (const { key } of page.writes) responseSize.add(Buffer.byteLength(key));
+      return page;
+    },
+    async pastEntries({ name }, { keys }, context) {
+      const { admission, changes, principal, reservation, responseSize } = context;
+      const call = { caller: principal, footprint: reservation.footprint };
+      const entries = await withReadMeter(admission, call, () =>
+        changes.pastEntries(principal, name, keys),
+      );
+      for (const { value } of entries.flatMap(({ versions }) => versions ?? []))
+        responseSize.add(Buffer.byteLength(value ?? ''));
+      return entries;
+    },
   },
   ReplicaInfo: {
     region: ({ region }) => region ?? null,

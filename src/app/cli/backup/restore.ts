@@ -50,11 +50,12 @@ import {
 export async function restoreCommand(
   given: Flags,
   ctx: CliContext,
-  [file = '']: readonly string[],
+  [file]: readonly string[],
 ): Promise<number> {
   if (given['revert'] === true) return revertCommand(given, ctx, file);
   const misplaced = Object.keys(revertOptions).find((name) => given[name] !== undefined);
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} requires --revert.`);
+  if (file === undefined) throw new UsageError('Missing FILE.');
   // Only a revert takes several keyspaces. Otherwise the last one counts, as for any repeated option.
   const flags = { ...given, keyspace: repeatedFlag(given, 'keyspace').at(-1) };
   const timeoutMs = integerFlag(flags, 'timeout-ms', { min: 1, max: 600_000 }) ?? 5_000;

@@ -15,10 +15,14 @@ const keyspace = { value: 'NAME', help: 'Include only keyspaces with this name' 
 
 /** The options of `restore` that need `--revert`. */
 export const revertOptions = {
+  to: {
+    value: 'TIME',
+    help: 'Revert to this time instead of a backup: a time with a UTC offset, or an age such as "10 minutes ago"',
+  },
   prefix: { value: 'TEXT', help: 'Revert only keys with this prefix' },
   key: { value: 'KEY', help: 'Revert only this key. Repeatable', isRepeatable: true },
   'only-deleted': { help: 'Revert only deleted keys, and keep all other changes' },
-  'keep-new': { help: 'Do not delete keys that were created after the backup' },
+  'keep-new': { help: 'Do not delete keys that were created after the time or the backup' },
   'with-children': { help: 'Also undo what onDelete does to the children of the reverted records' },
   'allow-orphans': { help: 'Also revert records whose parent is missing, deleted or expired' },
   'dry-run': { help: 'List what a revert would change, and write nothing' },
@@ -169,13 +173,13 @@ export const maintenanceCommands = {
     examples: ['quorate marks take', 'quorate marks list --base monday.backup'],
   },
   restore: {
-    summary: 'Restore a backup to a cluster of any size',
+    summary: 'Restore a backup, or undo a mistake',
     description: [
       'Verifies the entire file before writing anything. An existing keyspace is merged with the backup, so newer writes are preserved; use --replace to roll it back instead. A new keyspace rejects clients until it is complete.',
       'To resume an interrupted restore, run it again without --replace. If FILE is "-", restore reads standard input.',
-      "--revert undoes a mistake in the keyspaces that --keyspace names. It connects to a gateway instead of the databases, and writes the backup's values as new writes: deleted keys return, changed keys are replaced, and newer keys are deleted. A key that a client changes meanwhile is reported and left alone.",
+      '--revert undoes a mistake in the keyspaces that --keyspace names. It connects to a gateway instead of the databases, and writes earlier values as new writes: deleted keys return, changed keys are replaced, and newer keys are deleted. A key that a client changes meanwhile is reported and left alone. With --to, the values come from the change logs, which needs the ADMIN role and no FILE.',
     ],
-    operands: 'FILE',
+    operands: '[FILE]',
     options: {
       ...databases,
       tenant,
@@ -192,13 +196,14 @@ export const maintenanceCommands = {
       'into-recreated': {
         help: 'Also restore into tenants that were recreated under the same name. Their old API keys are not restored',
       },
-      revert: { help: 'Return keys to their values in the backup, with new writes' },
+      revert: { help: 'Return keys to their values at a time or in a backup, with new writes' },
       ...revertOptions,
       'timeout-ms': timeout('connecting to a replica', 5_000),
       help,
     },
     examples: [
       'quorate restore monday.backup --config quorate.yaml --tenant acme',
+      'quorate restore --revert --to "10 minutes ago" --keyspace Board --only-deleted --with-children',
       'quorate restore monday.backup --revert --keyspace orders --prefix 2026/ --dry-run',
     ],
     exitCodes: {

@@ -35,7 +35,11 @@ export async function readKeyHistory(
       const position = await session.head();
       const [recent] = await session.recent([{ position, range, ageMs }]);
       const { changes = [], complete = false } = recent ?? {};
-      const cells = changes.filter(({ isLock }) => !isLock).map(({ cell }) => cell);
+      const writes = changes.filter(({ isLock }) => !isLock);
+      // The row that stored the oldest version may be from before the period, or trimmed.
+      const seq = writes[0]?.position.window?.seq;
+      const replaced = seq === undefined ? [] : await session.replaced(range, [seq]);
+      const cells = [...replaced, ...writes].flatMap(({ cell }) => cell ?? []);
       meter?.take(source.id, 2 * cells.reduce((chars, cell) => chars + charsOf(cell), 0));
       if (meter?.refusal) throw meter.refusal;
       return { replica: source.id, cells, complete };
@@ -54,14 +58,16 @@ export async function readKeyHistory(
   return { versions: collectPastVersions(logs), complete };
 }
 
+export function tooManySearchesError(): StoreError {
+  const message = 'Too many history queries are waiting on this gateway. Retry shortly.';
+  return new StoreError('OVERLOADED', message, { retryAfterMs: 1_000 });
+}
+
 function searchError(searches: readonly PromiseSettledResult<unknown>[]): StoreError {
   const isOverloaded = searches.some(
     (search) => search.status === 'rejected' && search.reason instanceof QueueFullError,
   );
-  if (isOverloaded) {
-    const message = 'Too many history queries are waiting on this gateway. Retry shortly.';
-    return new StoreError('OVERLOADED', message, { retryAfterMs: 1_000 });
-  }
+  if (isOverloaded) return tooManySearchesError();
   return new StoreError(
     'QUORUM_UNAVAILABLE',
     'Could not read the change log of any replica in time. Try again, or lower "minutes".',

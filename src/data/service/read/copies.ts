@@ -1,3 +1,6 @@
+import type { Clock } from '../../../base/runtime/clock.ts';
+import type { Cell } from '../../../replication/causality/cell.ts';
+import type { PlacedKey } from '../../../replication/coordinator/plan.ts';
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import { valueBytes } from '../../../replication/coordinator/range/page-fill.ts';
 import { outcomeOf } from '../../../replication/coordinator/attempt.ts';
@@ -9,6 +12,8 @@ import type { Cluster } from '../../metadata/cluster/cluster.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import { requestTimes, type TimeoutRules } from '../request/request-plan.ts';
 import type { Call, KeyCopy, KeyRef } from '../store.ts';
+
+const cellsTimeoutMs = 2_000;
 
 export interface CopiesDeps {
   readonly coordinator: Deps;
@@ -53,6 +58,23 @@ export async function readCopies(
       cell,
     };
   });
+}
+
+/** Returns the key's cell on each replica that can serve reads and responds in time. It repairs nothing. */
+export async function readCells(
+  clock: Clock,
+  { targets, ref }: PlacedKey,
+): Promise<ReadonlyMap<string, Cell>> {
+  const deadlineMs = clock.monotonicMs() + cellsTimeoutMs;
+  const replies = await Promise.allSettled(
+    targets
+      .filter(({ replica }) => replica.votes)
+      .map(
+        async ({ replica }) =>
+          [replica.id, (await replica.read(ref, { deadlineMs })).cell] as const,
+      ),
+  );
+  return new Map(replies.flatMap((reply) => (reply.status === 'fulfilled' ? [reply.value] : [])));
 }
 
 function replicaIdOf({ store }: { readonly store: { readonly id: string } }): string {

@@ -18,6 +18,10 @@ export function protectFeed(accessDeps: AccessDeps, feed: Feed): Feed {
     },
     history: (caller, args) =>
       caller.role === 'USER' ? notForUsers() : feed.history(caller, args),
+    writesSince: (caller, keyspace, args) =>
+      caller.role === 'USER' ? notForUsers() : feed.writesSince(caller, keyspace, args),
+    pastEntries: (caller, keyspace, keys) =>
+      caller.role === 'USER' ? notForUsers() : feed.pastEntries(caller, keyspace, keys),
     close: () => feed.close(),
   };
 }

@@ -1,7 +1,6 @@
 import { postgresLogScanner } from '../../../../replication/replica/postgres/changes/log-scanner.ts';
 import type { LogScanner } from '../../../../replication/replica/log-scanner.ts';
 import type { Clock } from '../../../../base/runtime/clock.ts';
-import { parseDateTime } from '../../../../base/runtime/date-time.ts';
 import type { Cut } from '../../../../data/cuts/cut.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
 import { UsageError, stringFlag, type Flags } from '../../args.ts';
@@ -9,16 +8,11 @@ import type { CliContext } from '../../context.ts';
 import type { Databases, OpenDatabases } from '../../databases.ts';
 import { printable } from '../../output/printable.ts';
 import { openBackup } from '../backup-source.ts';
+import { parsePastMoment } from '../past-time.ts';
 import type { BaseSelection } from './base.ts';
 import { formatTime } from './reach.ts';
 
 const maxSkewMs = 60_000;
-const unitsMs: Readonly<Record<string, number>> = {
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
 
 /** The options `--base` and `--at`. */
 export interface PastTime {
@@ -32,14 +26,7 @@ export function parsePastTime(flags: Flags): PastTime | undefined {
   if (base === undefined && at === undefined) return undefined;
   if (base === undefined || at === undefined)
     throw new UsageError('--base and --at must be used together.');
-  const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(at) ?? [];
-  const unitMs = unitsMs[unit];
-  if (unitMs) return { base, resolve: (nowMs) => nowMs - Number(count) * unitMs };
-  const atMs = parseDateTime(at);
-  if (atMs !== undefined) return { base, resolve: () => atMs };
-  throw new UsageError(
-    `--at must be a valid time with a UTC offset, such as 2026-03-02T14:05:00+01:00, or an age such as 10m; got "${printable(at)}".`,
-  );
+  return { base, resolve: parsePastMoment('at', at) };
 }
 
 interface PastCutOptions {

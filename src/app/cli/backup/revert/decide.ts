@@ -99,7 +99,7 @@ export function findProblem(
   const { maxValueBytes, merges } = target;
   const singleVersionReason = merges ? 'the keyspace now merges them' : target.singleVersionReason;
   if (versions.length > 1 && singleVersionReason !== undefined)
-    return `The backup has ${versions.length} conflicting versions, and ${singleVersionReason}. Write one of them yourself; --values shows them.`;
+    return `It had ${versions.length} conflicting versions, and ${singleVersionReason}. Write one of them yourself; --values shows them.`;
   const row = toRow(key, versions);
   for (const { json } of versions) {
     const bytes = Buffer.byteLength(json);

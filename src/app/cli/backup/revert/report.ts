@@ -6,7 +6,6 @@ import { printable } from '../../output/printable.ts';
 import { createProgressLine, formatCount } from '../../output/progress.ts';
 import type { Version } from '../../transfer/import/versions.ts';
 import { oneLine } from '../../transfer/json/one-line.ts';
-import type { BackupSummary } from '../verify.ts';
 import { isNoop } from './decide.ts';
 import { idOf, type KeyRef } from '../../transfer/write/change.ts';
 
@@ -33,8 +32,6 @@ export class RevertReport {
     Result,
     number
   >;
-  /** The IDs of the named keys that were already deleted, and that the backup lacks. */
-  readonly notInBackup: string[] = [];
   readonly #ctx: CliContext;
   readonly #progress: ReturnType<typeof createProgressLine>;
   readonly #isText: boolean;
@@ -91,19 +88,5 @@ export class RevertReport {
         ? `Keys: ${summary}. This was a dry run; nothing was written.\n`
         : `Keys: ${summary}.\n`,
     );
-  }
-
-  /** Explains on stderr which data the backup cannot bring back. The counts alone would suggest that nothing is missing. */
-  printLimits({ time }: BackupSummary): void {
-    const lines = [
-      ...this.notInBackup.map(
-        (id) =>
-          `Warning: ${printable(id)} was deleted or has expired, but is not in the backup, so it stays missing.`,
-      ),
-      `Keys return as they were in the backup of ${printable(time)}.`,
-      'It lacks later edits, and keys that were created later and then deleted.',
-      'If a mark precedes the mistake, "quorate backup --base --at" recovers those.',
-    ];
-    this.#ctx.printErr(`${lines.join('\n')}\n`);
   }
 }

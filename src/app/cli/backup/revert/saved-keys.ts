@@ -1,12 +1,10 @@
-/** Selects the keys that a revert examines, with their values in the backup. */
-import { tokenOf } from '../../../../replication/placement/token.ts';
-import { toEntry } from '../../../../data/service/entry.ts';
+/** Selects the keys that a revert examines, with their earlier values. */
+import { toEntry, versionsToRestore } from '../../../../data/service/entry.ts';
 import type { Keyspace } from '../../../../data/metadata/keyspaces/keyspace.ts';
-import { policies } from '../../../../data/metadata/policies.ts';
 import type { Spool } from '../../transfer/import/spool.ts';
 import { distinct, type Version } from '../../transfer/import/versions.ts';
 import { fromCellRecord, type BackupRecord } from '../records.ts';
-import { SpooledList } from '../../transfer/write/spooled-list.ts';
+import { KeyBuckets, SpooledList } from '../../transfer/write/spooled-list.ts';
 import { idOf } from '../../transfer/write/change.ts';
 import { parentsOf } from '../../transfer/write/parents.ts';
 import type { Target, Targets } from './targets.ts';
@@ -50,9 +48,7 @@ export async function readSavedKeys(
     }
     if (!('key' in record) || !keyspace || !options.wants(keyspace.name, record.key)) continue;
     const { key, cell } = fromCellRecord(record);
-    const { live } = toEntry(keyspace, key, { cell, nowMs: 0 });
-    // The merged document comes first, followed by the variants that lost.
-    const siblings = policies[keyspace.conflicts].merges ? live.slice(0, 1) : live.toReversed();
+    const siblings = versionsToRestore(toEntry(keyspace, key, { cell, nowMs: 0 }));
     const versions = siblings.flatMap(({ value, expiresAtMs = Infinity }) =>
       value === null ? [] : { json: value, expiresAtMs },
     );
@@ -87,8 +83,8 @@ export interface SavedKeyspace {
 }
 
 /**
- * Returns the IDs of the parents in the scope and of their descendants that are parents too. Only the backup decides
- * this, so a repeated revert finds the same children although their parents exist again.
+ * Returns the IDs of the parents in the scope and of their descendants that are parents too. Only the earlier values
+ * decide this, so a repeated revert finds the same children although their parents exist again.
  */
 export function findAncestors(
   saved: readonly SavedKeyspace[],
@@ -131,25 +127,22 @@ export function* candidatesOf(
   }
 }
 
-const bucketCount = 256;
-
 /** Returns the `live` keys that the backup lacks. The two come in different orders, so this is a hash join on disk. */
 export async function findNewKeys(
   live: AsyncIterable<string> | Iterable<string>,
   saved: Iterable<SavedKey>,
   spool: Spool,
 ): Promise<Iterable<Candidate>> {
-  const buckets = Array.from({ length: bucketCount }, () => ({
-    saved: new SpooledList<string>(spool),
-    live: new SpooledList<string>(spool),
-  }));
-  const bucketOf = (key: string) => buckets[tokenOf(key) % bucketCount];
-  for (const { key } of saved) bucketOf(key)?.saved.push(key);
-  for await (const key of live) bucketOf(key)?.live.push(key);
-  return buckets.values().flatMap((bucket) => {
-    const known = new Set(bucket.saved);
-    return [...bucket.live]
-      .filter((key) => !known.has(key))
-      .map((key) => ({ key, versions: [], isInScope: true, isDescendant: false, links: [] }));
+  const [savedKeys, liveKeys] = [new KeyBuckets<string>(spool), new KeyBuckets<string>(spool)];
+  for (const { key } of saved) savedKeys.push(key, key);
+  for await (const key of live) liveKeys.push(key, key);
+  return liveKeys.buckets.values().flatMap((bucket, index) => {
+    const known = new Set(savedKeys.buckets[index]);
+    return [...bucket].filter((key) => !known.has(key)).map(newCandidate);
   });
+}
+
+/** Returns the candidate for a key in the scope that had no value. */
+export function newCandidate(key: string): Candidate {
+  return { key, versions: [], isInScope: true, isDescendant: false, links: [] };
 }

@@ -89,8 +89,11 @@ export class Targets {
   }
 
   /** Yields the records that `onDelete` would change if the parent were deleted now. */
-  async *childrenOf({ keyspace, key }: KeyRef): AsyncGenerator<KeyRef, void, void> {
-    for (const { child, index } of this.links.filter(({ parent }) => parent === keyspace)) {
+  async *childrenOf(
+    { keyspace, key }: KeyRef,
+    links = this.links,
+  ): AsyncGenerator<KeyRef, void, void> {
+    for (const { child, index } of links.filter(({ parent }) => parent === keyspace)) {
       const found = this.#list(await this.get(child), findQuery, { index, equal: [key] });
       for await (const childKey of found) yield { keyspace: child, key: childKey };
     }

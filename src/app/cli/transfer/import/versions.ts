@@ -3,7 +3,7 @@ import { checkWriteOptions } from '../../../../data/service/request/validation.t
 import { FileError } from '../decode.ts';
 import { oneLine } from '../json/one-line.ts';
 import type { Row } from '../row.ts';
-import type { StoredState } from '../stored-keys.ts';
+import type { StoredState, StoredVersion } from '../stored-keys.ts';
 import type { Destination } from './destination.ts';
 import { leavesUnchanged } from './model-rows.ts';
 
@@ -53,7 +53,10 @@ export function liveVersions(
 
 /** Returns the distinct values that a key holds. */
 export function storedVersions(state: StoredState): readonly Version[] {
-  const stored = state.inConflict ? state.siblings : [state];
+  return toVersions(state.inConflict ? state.siblings : [state]);
+}
+
+export function toVersions(stored: readonly StoredVersion[]): readonly Version[] {
   return distinct(
     stored.flatMap(({ value, expiresAt }) => (value ? [toVersion(value.text, expiresAt)] : [])),
   );

@@ -13,6 +13,11 @@ export function idOf({ keyspace, key }: KeyRef): string {
   return `${keyspace}/${key}`;
 }
 
+export function refOf(id: string): KeyRef {
+  const slash = id.indexOf('/');
+  return { keyspace: id.slice(0, slash), key: id.slice(slash + 1) };
+}
+
 /** One key that an import, a seed or a revert plans to write. */
 export interface Change extends KeyRef {
   /** Absent in a revert. */

@@ -1,7 +1,9 @@
 import { deserialize, serialize } from 'node:v8';
+import { tokenOf } from '../../../../replication/placement/token.ts';
 import type { Block, Spool } from '../import/spool.ts';
 
 const blockBytes = 32_768;
+const bucketCount = 256;
 
 /** A list of plain data that keeps only its last few items in memory. It can be read any number of times. */
 export class SpooledList<T> {
@@ -29,6 +31,19 @@ export class SpooledList<T> {
   *[Symbol.iterator](): Generator<T, void, void> {
     for (const block of this.#blocks) yield* deserialize(block()) as T[];
     yield* this.#tail;
+  }
+}
+
+/** Sorts items into lists by the hash of their keys, so that the keys of one list at a time fit in memory. */
+export class KeyBuckets<T> {
+  readonly buckets: readonly SpooledList<T>[];
+
+  constructor(spool: Spool) {
+    this.buckets = Array.from({ length: bucketCount }, () => new SpooledList<T>(spool));
+  }
+
+  push(key: string, item: T): void {
+    this.buckets[tokenOf(key) % bucketCount]?.push(item);
   }
 }
 

@@ -1,5 +1,6 @@
 import { memoize } from '../../../../base/runtime/memoize.ts';
 import { compareKeys } from '../../../placement/key-order.ts';
+import type { Cell } from '../../../causality/cell.ts';
 import { decodeCell } from '../../../causality/cell-codec.ts';
 import type {
   Change,
@@ -26,16 +27,19 @@ export function positionAfter(row: Row, before: ChangePosition, until: string): 
   return { incarnation, seen, window: { until, seq: Number(row[0]) } };
 }
 
-export function parseChange(row: Row, before: ChangePosition, until: string): Change {
-  const [, , , , siblings, context, outcomes, expired] = row;
-  const texts = {
+export function parseCell([, , , , siblings, context, outcomes]: Row): Cell {
+  return decodeCell({
     siblings: requireText(siblings),
     context: requireText(context),
     outcomes: requireText(outcomes),
-  };
+  });
+}
+
+export function parseChange(row: Row, before: ChangePosition, until: string): Change {
+  const expired = row[7];
   const change = {
     ...parseChangedKey(row),
-    cell: decodeCell(texts),
+    cell: parseCell(row),
     position: positionAfter(row, before, until),
   };
   // The column is null for a write, true for an expiry and false for a lock.

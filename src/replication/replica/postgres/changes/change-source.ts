@@ -11,7 +11,9 @@ import type {
   RecentQuery,
   RecentChanges,
 } from '../../change-source.ts';
+import type { StoredKeyspace } from '../../index-store.ts';
 import { ReplicaError } from '../../replica.ts';
+import type { ReplacedCell, ScanQuery, ScanStep } from '../../undo-log.ts';
 import { decodeNotices } from '../../write-notice.ts';
 import { recentChanges } from './recent-changes.ts';
 import {
@@ -23,6 +25,7 @@ import {
   withRemovedTerms,
 } from './change-rows.ts';
 import { detectGap, positionOfHead, unseenTransactions } from './log-position.ts';
+import { readReplacedCells, scanLog } from './undo-log.ts';
 import * as sql from '../statements/change-statements.ts';
 import type { Row } from '../connection/connection.ts';
 import { toReplicaError } from '../connection/errors.ts';
@@ -166,6 +169,14 @@ class PostgresChangeSession implements ChangeSession {
 
   recent(queries: readonly RecentQuery[], roomBytes?: number): Promise<readonly RecentChanges[]> {
     return recentChanges(queries, (statement, values) => this.#run(statement, values), roomBytes);
+  }
+
+  scan(query: ScanQuery): Promise<ScanStep> {
+    return scanLog({ run: this.#run.bind(this), pageRows, pageBytes }, query);
+  }
+
+  replaced(keyspace: StoredKeyspace, seqs: readonly number[]): Promise<readonly ReplacedCell[]> {
+    return readReplacedCells({ run: this.#run.bind(this), pageRows, pageBytes }, keyspace, seqs);
   }
 
   async trim(olderThanHours: number, stepRows: number): Promise<number> {

@@ -6,8 +6,9 @@ import {
   singleInput,
   type Columns,
 } from './batch-input.ts';
-import { lockMark, whenRelisted } from './lock-clauses.ts';
-import { loggedOutcomes, type Statement } from './statements.ts';
+import { whenRelisted } from './lock-clauses.ts';
+import { logWrites, writtenColumns } from './log-clauses.ts';
+import type { Statement } from './statements.ts';
 import { indexed, plain, removesTooMuch, type TermClauses } from './term-clauses.ts';
 
 const accept: Columns = {
@@ -50,12 +51,9 @@ function acceptSql(terms: TermClauses, callsOf: typeof batchInput, count: string
       where c.ctid = i.place and c.digest = i.expected
         and c.promised <= i.pi and (select promise_floor from here) <= i.pi and c.stamp = '' and num_nulls(c.token) = 0
         ${terms.ifLimited(`and not ${removesTooMuch}`)}
-      returning i.n, i.is_lock, c.tenant, c.keyspace, c.key, c.token, c.siblings, c.context, c.outcomes
+      returning i.n, i.place, i.is_lock, ${writtenColumns}
     ),
-    logged as (
-      insert into changes (tenant, keyspace, key, token, siblings, context, outcomes, expired)
-      select tenant, keyspace, key, token, siblings, context, ${loggedOutcomes}, ${lockMark} from updated
-    )
+    ${logWrites('updated')}
     select to_json(taken), case when cardinality(taken) < ${count} then (
         select json_object_agg(i.n, (
           select concat_ws(E'\\x1f', c.digest, greatest(c.promised, promise_floor), c.emptied, c.siblings, c.context, c.outcomes)

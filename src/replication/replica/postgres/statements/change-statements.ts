@@ -25,7 +25,7 @@ const isSubscribed = `(
         or cardinality($1::text[]) > 0 and width_bucket(c.tenant || E'\\x01' || c.keyspace || E'\\x01' || c.key, $1::text[]) % 2 <> 0)`;
 
 /** Applies a byte limit to a page, always keeping the first row. `found` is the row count before the cut. */
-const cutAtBytes = (
+export const cutAtBytes = (
   rows: string,
   direction: 'asc' | 'desc',
   bytes: string,
@@ -160,7 +160,7 @@ export const pollListedKeys: Statement = {
 };
 
 /** Returns SQL for the time `ageMs` ago. As a subquery it is evaluated once, so `changes_by_time` applies. */
-const notBefore = (ageMs: string): string =>
+export const notBefore = (ageMs: string): string =>
   `(select clock_timestamp() - ${ageMs}::float8 * interval '1 millisecond')`;
 
 /** Reads the newest rows at or before a position ($7 seen, $8 until, $9 seq) from the last $10 ms. */

@@ -35,7 +35,7 @@ export function identify({ server, timeline }: LocationQuery): Statement {
       ${server ? `s.system_identifier || '/' || ${oid}` : `''`},
       ${timeline ? `('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int` : '0'},
       r.server, r.timeline, r.paused::text, ${isRenumbered}, r.epoch, r.min_gateway_level,
-      ${warningsSql}, 'cells_with_intent'::regclass
+      ${warningsSql}, (select replaced_siblings from changes where false)
     from replica r ${server ? 'cross join pg_control_system() s' : ''}`,
   };
 }

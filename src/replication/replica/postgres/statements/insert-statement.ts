@@ -55,8 +55,8 @@ function insertStatement(terms: TermClauses): Statement {
       on conflict do nothing returning tenant, keyspace, key, token, siblings, context, outcomes${terms.listed}
     ),
     logged as (
-      insert into changes (tenant, keyspace, key, token, siblings, context, outcomes)
-      select tenant, keyspace, key, token, siblings, context, ${loggedOutcomes} from inserted
+      insert into changes (tenant, keyspace, key, token, siblings, context, outcomes, replaced_siblings)
+      select tenant, keyspace, key, token, siblings, context, ${loggedOutcomes}, '' from inserted
     )${terms === indexed ? writeEntries : ''}
     select case when taken < cardinality($1) then (
         select json_object_agg(i.n, case when now_ms >= i.deadline then '${lateMark}' else (

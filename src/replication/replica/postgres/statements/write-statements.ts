@@ -14,7 +14,8 @@ import {
   shrinking,
   type TermClauses,
 } from './term-clauses.ts';
-import { lockMark, whenRelisted } from './lock-clauses.ts';
+import { whenRelisted } from './lock-clauses.ts';
+import { logWrites, writtenColumns } from './log-clauses.ts';
 import { lockedCalls } from './locked-calls.ts';
 import { negatedFence, loggedOutcomes, unlessFenced, type Statement } from './statements.ts';
 
@@ -25,21 +26,15 @@ const cell: Columns = {
 };
 
 /**
- * Returns CTEs that log each written cell in the same statement, so the cell and its log row commit together.
- * `answered` uses hashed subqueries, because a join would be a quadratic nested loop under this lane's settings.
+ * Returns CTEs that log the written cells. `answered` uses hashed subqueries, because a join would be a quadratic nested
+ * loop under this lane's settings.
  */
 const logAndReport = (outcomes: string): string => `
-    logged as (
-      insert into changes (tenant, keyspace, key, token, siblings, context, outcomes, expired)
-      select tenant, keyspace, key, token, siblings, context, ${outcomes}, ${lockMark}
-      from (select * from updated union all select 0, false, * from inserted) as written
-    ),
+    ${logWrites('(select * from updated union all select 0, * from inserted)', outcomes)},
     answered as (
       select i.*, n in (select n from updated) or (tenant, keyspace, key) in (select tenant, keyspace, key from inserted) as is_applied
       from calls i offset 0
     )`;
-
-const logColumns = 'c.tenant, c.keyspace, c.key, c.token, c.siblings, c.context, c.outcomes';
 
 /** The first row includes the server's time, so that a clock step is detected at the next response. */
 const clockAndTransaction = `case when i.n = 1 then i.now_ms end,
@@ -80,7 +75,7 @@ const swapStatement = (terms: TermClauses): Statement => ({
       where c.ctid = i.place and c.digest = i.expected and i.in_time and i.is_current and ${sameIncarnation}
         and (i.pi <= c.pi or greatest(c.promised, ${floor}) <= i.pi) and coalesce(i.emptied, c.emptied) = c.emptied
         ${terms.ifLimited(`and not ${removesTooMuch}`)}
-      returning i.n, i.is_lock, ${logColumns}
+      returning i.n, i.place, i.is_lock, ${writtenColumns}
     ),
     inserted as (
       insert into cells as c (tenant, keyspace, key, siblings, context, digest, stamp, pi, promised, outcomes, token, gone_at, retired_at, intent${terms.listed})
@@ -88,7 +83,7 @@ const swapStatement = (terms: TermClauses): Statement => ({
         case when retires then gone_at end, intent${terms.listed}
       from calls i
       where place is null and expected = 0 and in_time and is_current and ${sameIncarnation} and (pi = 0 or ${floor} <= pi) and coalesce(emptied, 0) = 0
-      on conflict do nothing returning ${logColumns}
+      on conflict do nothing returning null::tid, false, ${writtenColumns}
     ),
     ${logAndReport(loggedOutcomes)}
     select i.n, i.is_applied, i.in_time, ${sameIncarnation},
@@ -112,6 +107,10 @@ const assignFrom = (from: string): string =>
  */
 const postponedBytes = `(select ${removedBytes} from cells c where c.ctid = i.place and c.stamp < i.stamp and ${removesTooMuch})`;
 
+/** If the upsert met a row, this finds the key's state when the statement began, and so before the concurrent write. */
+const placeBeforeUpsert = `case when c.xmax::text <> '0' then (
+        select o.ctid from cells o where o.tenant = c.tenant and o.keyspace = c.keyspace and o.key = c.key) end`;
+
 /**
  * Stores LWW cells, keeping the greater stamp. The upsert handles what the update missed: new keys and concurrently
  * written rows. Cells with outcomes go through `swapCells` instead.
@@ -127,7 +126,7 @@ const keepNewestStatement = (terms: TermClauses): Statement => ({
       update cells c set ${assignFrom('i')}${terms.assigned('i')}
       from calls i where c.ctid = i.place and c.stamp < i.stamp and i.in_time and i.is_current
         ${terms.ifLimited(`and not ${removesTooMuch}`)}
-      returning i.n, false as is_lock, ${logColumns}
+      returning i.n, i.place, false as is_lock, ${writtenColumns}
     ),
     inserted as (
       insert into cells as c (tenant, keyspace, key, siblings, context, digest, stamp, token, gone_at${terms.listed})
@@ -136,7 +135,7 @@ const keepNewestStatement = (terms: TermClauses): Statement => ({
         ${terms.ifLimited(`and ${postponedBytes} is null`)}
       on conflict (tenant, keyspace, key) do update set ${assignFrom('excluded')}${terms.assigned('excluded')}
       where c.stamp < excluded.stamp
-      returning ${logColumns}
+      returning ${placeBeforeUpsert}, false, ${writtenColumns}
     ),
     ${logAndReport(`''`)}
     select i.n, i.is_applied, i.in_time, true, ${clockAndTransaction}, i.is_current

@@ -1,0 +1,133 @@
+/** Plans a revert to a time, from the values that the change logs keep. */
+import { forEachLimited } from '../../../../base/runtime/limiter.ts';
+import { exitCodes } from '../../exit-codes.ts';
+import { printable } from '../../output/printable.ts';
+import { formatQuantity } from '../../output/progress.ts';
+import { idOf, refOf } from '../../transfer/write/change.ts';
+import { Moment } from './key-writes.ts';
+import { PastKeys } from './past-keys.ts';
+import { candidatesOf, findAncestors, isInScope, newCandidate } from './saved-keys.ts';
+import type { Revert, RevertSource } from './source.ts';
+
+/** A key that is written during a scan is known only to the next one. */
+const maxRetries = 2;
+const maxConcurrentLists = 32;
+
+const unknownReason =
+  'Its earlier value is unknown, because a gateway of an older release wrote it, or too few of its replicas responded. Try again, or take the value from "history" or a backup.';
+
+export function logSource(timeMs: number): RevertSource {
+  const time = new Date(timeMs).toISOString();
+  let all: readonly PastKeys[] = [];
+  return {
+    repetition: `the command with --to ${time}`,
+    check({ role }) {
+      if (role !== 'ADMIN' && role !== 'OPERATOR')
+        throw new Error(`--to reads the change logs, which needs the ADMIN role; got ${role}.`);
+    },
+    async fill(plan, revert) {
+      const { scope, targets, children, policy, report } = revert;
+      all = await readPastKeys(revert, new Moment(timeMs * 1_000 + 999));
+      const ancestors = children.size > 0 ? findAncestors(all, scope, targets) : new Set<string>();
+      for (const past of all) {
+        const { target, absent, pending } = past;
+        for (const key of pending)
+          report.add(
+            { keyspace: target.keyspace, key, stored: [], versions: [] },
+            'skipped',
+            unknownReason,
+          );
+        await plan.add(target, Iterator.from(absent).map(newCandidate), policy);
+        await plan.add(target, candidatesOf(past, scope, ancestors), policy);
+      }
+    },
+    explain({ ctx, policy }) {
+      const unread = new Set(all.flatMap((past) => past.unread));
+      const lines = [
+        ...all.flatMap(describeTransient),
+        ...[...unread].map(
+          (replica) =>
+            `Warning: the log of ${printable(replica)} was not used, so a write that only it had is not taken into account.`,
+        ),
+        policy.onlyDeleted
+          ? `Keys that were deleted since ${time} return with their last values.`
+          : `Keys return as they were at ${time}.`,
+      ];
+      ctx.printErr(`${lines.join('\n')}\n`);
+      return exitCodes.ok;
+    },
+    close: () => Promise.resolve(),
+  };
+}
+
+async function readPastKeys(revert: Revert, moment: Moment): Promise<readonly PastKeys[]> {
+  const { ctx, spool, scope, targets, children, policy } = revert;
+  const names = new Set([...scope.keyspaces, ...children]);
+  const links = targets.links.filter(({ parent, child }) => names.has(parent) && names.has(child));
+  const shared = { clock: ctx.clock, spool, scope, moment, onlyDeleted: policy.onlyDeleted };
+  const all = new Map<string, PastKeys>();
+  for (const name of names) {
+    const hasParents = links.some(({ child }) => child === name);
+    const options = { ...shared, isChild: children.has(name), hasParents };
+    all.set(name, new PastKeys(await targets.get(name), options));
+  }
+  const lists = [...all.values()];
+  for (const past of lists) await past.scan();
+  const deletedUs = survey(lists, moment, revert);
+  // A reference that a cascade has cleared is set as it was when the first selected record was deleted.
+  const childrenUs = deletedUs < Infinity ? deletedUs - 1 : undefined;
+  const resolve = async (past: PastKeys): Promise<void> => {
+    await past.resolve({ isRetry: false, childrenUs });
+    for (let retry = 0; retry < maxRetries && past.pending.size > 0; retry += 1) {
+      await past.scan();
+      await past.resolve({ isRetry: true, childrenUs });
+    }
+  };
+  for (const past of lists) await resolve(past);
+  // A cascade may still be running. A child that it has not reached is listed here, and any other is in the next scan.
+  for (let listed: ReadonlySet<string> = new Set(); deletedUs < Infinity;) {
+    const ancestors = findAncestors(lists, scope, targets);
+    const parents = [...ancestors].filter((id) => !listed.has(id)).map(refOf);
+    const reached = links.filter(({ parent }) => parents.some((one) => one.keyspace === parent));
+    if (reached.length === 0) break;
+    await forEachLimited(parents, maxConcurrentLists, async (parent) => {
+      for await (const { keyspace, key } of targets.childrenOf(parent, reached))
+        all.get(keyspace)?.add(key);
+    });
+    for (const past of lists.filter(({ target }) =>
+      reached.some(({ child }) => child === target.keyspace),
+    )) {
+      await past.scan();
+      await resolve(past);
+    }
+    listed = ancestors;
+  }
+  return lists;
+}
+
+/** Finds the transactions that the moment would split. Returns when the first record in the scope was deleted. */
+function survey(lists: readonly PastKeys[], moment: Moment, { scope }: Revert): number {
+  let deletedUs = Infinity;
+  for (const { writes } of lists) for (const write of writes) moment.noteEarlier(write);
+  for (const { target, writes } of lists)
+    for (const write of writes) {
+      moment.noteLater(write);
+      const { key, deleted, writtenAtUs } = write;
+      if (deleted && writtenAtUs > moment.us && isInScope(scope, target.keyspace, key))
+        deletedUs = Math.min(deletedUs, writtenAtUs);
+    }
+  return deletedUs;
+}
+
+function describeTransient({ target: { keyspace }, transient }: PastKeys): readonly string[] {
+  const [key] = transient;
+  if (key === undefined) return [];
+  const id = printable(idOf({ keyspace, key }));
+  const subject =
+    transient.length === 1
+      ? `${id} was`
+      : `${id} and ${formatQuantity(transient.length - 1, 'other key')} were`;
+  return [
+    `Warning: ${subject} created after that time, and then deleted. To bring such keys back, add --only-deleted.`,
+  ];
+}

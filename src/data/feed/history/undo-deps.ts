@@ -1,0 +1,18 @@
+import type { Cell } from '../../../replication/causality/cell.ts';
+import type { Topology } from '../../../replication/placement/membership.ts';
+import type { Clock } from '../../../base/runtime/clock.ts';
+import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import type { Signer } from '../../service/signing/signer.ts';
+import type { HolderDeps } from '../keyspaces/holders.ts';
+
+/** What the searches for an undo need. */
+export interface UndoDeps extends HolderDeps {
+  readonly clock: Clock;
+  readonly signer: Signer;
+  /** Reports whether a replica can serve reads. Default: true. */
+  readonly canServe?: (replica: string) => boolean;
+  /** Default: one in which the sources are the members. */
+  readonly topology?: () => Topology;
+  /** Returns the key's cell on each primary that responds, by replica. It repairs nothing. */
+  readonly cellsOf?: (keyspace: Keyspace, key: string) => Promise<ReadonlyMap<string, Cell>>;
+}
