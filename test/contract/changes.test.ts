@@ -237,6 +237,26 @@ describe.each([
     expect(of(read, new Set([lost]))).toEqual([]);
   });
 
+  test('a scan passes every row once, and each row has the cell that it replaced', async () => {
+    const { session, done } = subject;
+    const rows = [];
+    for (let window; !window || window.after < window.last; ) {
+      const step = await done(session.scan({ ranges: keyspaces.map(wholeOf), ageMs: 3_600_000, window }));
+      expect(step.isComplete).toBe(true);
+      rows.push(...step.rows);
+      ({ window } = step);
+    }
+    expect(rows.map((one) => `${refName(one)} ${encodeCell(one.cell).siblings}`)).toEqual(all);
+    for (const row of rows.filter((_, index) => index % 150 < 30)) {
+      const [found] = await done(session.replaced(row, [row.seq]));
+      expect(found).toMatchObject({ seq: row.seq, key: row.key });
+      const earlier = rows.findLast((one) => one.seq < row.seq && refName(one) === refName(row));
+      expect(encodeCell(found.cell)).toEqual(encodeCell(earlier?.cell ?? emptyCell));
+    }
+    const stranger = { ...rows[0], tenant: 'v' };
+    expect(await done(session.replaced(stranger, [rows[0].seq]))).toEqual([]);
+  });
+
   // Only Postgres can hold log rows that an earlier version wrote.
   const onPostgres = kind === 'postgres' ? test : test.skip;
   onPostgres('always returns rows that have no token', async () => {

@@ -54,6 +54,7 @@ import { listAppend } from './workloads/transactions/list-append.ts';
 import { uniqueBuild } from './workloads/transactions/unique-build.ts';
 import { uniqueNames, uniqueNamesBackups } from './workloads/transactions/unique-names.ts';
 import { trimmed } from './workloads/trimmed.ts';
+import { undo } from './workloads/undo.ts';
 import { userWrites } from './workloads/user-writes/user-writes.ts';
 import { validatedReads } from './workloads/validated-reads/validated-reads.ts';
 
@@ -139,6 +140,7 @@ export const scenarios: readonly Scenario[] = [
   uniqueBuild,
   bankBackups,
   uniqueNamesBackups,
+  undo,
   pushes,
   userWrites,
   validatedReads,

@@ -352,6 +352,8 @@ function createMemoryFeed(): { feed: Feed; publish: Publish; listeners: () => nu
       };
       return iterator;
     },
+    writesSince: async () => ({ writes: [], endCursor: null, unreadReplicas: [], problem: null }),
+    pastEntries: async () => [],
     history: async () => ({ versions: [], complete: true }),
     close: async () => open.forEach(({ end }) => end()),
   };

@@ -1,6 +1,6 @@
 import { runAt } from '../../support/command.ts';
 
-/** Runs `quorate restore FILE --revert`. Returns the keys that it listed, and the counts that are not 0. */
+/** Runs `quorate restore --revert` with a file or `--to=TIME`. Returns the keys that it listed, and the counts that are not 0. */
 export async function revert(edge, file, args, options) {
   const { code, out, err } = await runAt(
     edge,

@@ -89,6 +89,7 @@ import { regionControls } from './regions.ts';
 import { replacedKeyspaceControls } from './replaced-keyspaces.ts';
 import { stalenessControls } from './staleness.ts';
 import { backupControls } from './backups.ts';
+import { undoControls } from './undo.ts';
 import { transactionControls } from './transactions.ts';
 import { uniqueControls } from './unique.ts';
 import { userWriteControls } from './user-writes.ts';
@@ -508,6 +509,7 @@ export const controls: readonly Control[] = [
   ...indexControls,
   ...transactionControls,
   ...backupControls,
+  ...undoControls,
   ...uniqueControls,
   ...regionControls,
   ...stalenessControls,

@@ -85,6 +85,8 @@ function delegateTo(session: ChangeSession): ChangeSession {
     head: () => session.head(),
     read: (position, args) => session.read(position, args),
     recent: (options) => session.recent(options),
+    scan: (query) => session.scan(query),
+    replaced: (keyspace, seqs) => session.replaced(keyspace, seqs),
     since: (ageMs) => session.since(ageMs),
     listen: (isWoken) => session.listen(isWoken),
     close: () => session.close(),

@@ -30,7 +30,7 @@ export interface WritesSinceArguments {
 export interface LoggedWrite {
   readonly key: string;
   readonly replica: string;
-  /** The number of the log row. Null if a transaction has only locked the key so far. */
+  /** The number of the log row. Null for a transaction's intent, which may never commit. */
   readonly row: number | null;
   readonly writtenAtUs: number;
   /** Whether the key did not exist afterward. */
@@ -171,27 +171,25 @@ class Scan {
 
   async #add(replica: string, row: ScannedRow): Promise<void> {
     const { key, cell, seq, isLock } = row;
-    const version = isLock ? intentOf(cell)?.write?.version : newestVersion(cell);
-    if (!version) return;
-    const { writtenAtUs } = version;
-    const isNew = Math.floor(writtenAtUs / 1_000) > this.#timeMs;
+    const version = isLock ? undefined : newestVersion(cell);
+    const writtenAtMs = Math.floor((version?.writtenAtUs ?? 0) / 1_000);
+    const isNew = writtenAtMs > this.#timeMs;
     if (row.tenant === '$system') {
-      if (isNew) this.#addRecord(row, Math.floor(writtenAtUs / 1_000));
+      if (isNew) this.#addRecord(row, writtenAtMs);
       return;
     }
-    const transactionId = (isLock ? undefined : version.transaction) ?? null;
-    if (!isNew && transactionId === null) return;
-    const [keyspace, reading] = [this.#keyspace, { cell, nowMs: 0, ignoresLosers: true }];
-    const entry = await toEntryInTurn(this.#deps.clock, { keyspace, key }, reading);
-    const deleted = !isLock && entry.live.length === 0;
-    this.writes.push({
-      key,
-      replica,
-      row: isLock ? null : seq,
-      writtenAtUs,
-      deleted,
-      transactionId,
-    });
+    if (version && (isNew || version.transaction !== undefined)) {
+      const [keyspace, reading] = [this.#keyspace, { cell, nowMs: 0, ignoresLosers: true }];
+      const { live } = await toEntryInTurn(this.#deps.clock, { keyspace, key }, reading);
+      const { writtenAtUs, transaction: transactionId = null } = version;
+      const deleted = live.length === 0;
+      this.writes.push({ key, replica, row: seq, writtenAtUs, deleted, transactionId });
+    }
+    // The transaction may have committed, although the key does not show that yet.
+    const intent = intentOf(cell);
+    if (!intent?.write) return;
+    const { writtenAtUs, transaction: transactionId = intent.transaction } = intent.write.version;
+    this.writes.push({ key, replica, row: null, writtenAtUs, deleted: false, transactionId });
   }
 
   #addRecord(row: ScannedRow, atMs: number): void {

@@ -47,7 +47,7 @@ export function decide(
   if (stored.length === 0) {
     if (versions.length === 0)
       return { action: candidate.versions.length > 0 ? 'expired' : 'unchanged', versions };
-    return isInScope || isDescendant
+    return (isInScope && !candidate.wasLive) || isDescendant
       ? { action: 'restored', versions }
       : { action: 'kept', versions: [] };
   }

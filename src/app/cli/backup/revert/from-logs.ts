@@ -60,7 +60,8 @@ export function logSource(timeMs: number): RevertSource {
   };
 }
 
-async function readPastKeys(revert: Revert, moment: Moment): Promise<readonly PastKeys[]> {
+/** Returns the earlier values of the selected keys that were written since the moment, and of their children. */
+export async function readPastKeys(revert: Revert, moment: Moment): Promise<readonly PastKeys[]> {
   const { ctx, spool, scope, targets, children, policy } = revert;
   const names = new Set([...scope.keyspaces, ...children]);
   const links = targets.links.filter(({ parent, child }) => names.has(parent) && names.has(child));
@@ -108,10 +109,10 @@ async function readPastKeys(revert: Revert, moment: Moment): Promise<readonly Pa
 /** Finds the transactions that the moment would split. Returns when the first record in the scope was deleted. */
 function survey(lists: readonly PastKeys[], moment: Moment, { scope }: Revert): number {
   let deletedUs = Infinity;
-  for (const { writes } of lists) for (const write of writes) moment.noteEarlier(write);
+  for (const { target, writes } of lists) for (const write of writes) moment.noteEarlier(target.keyspace, write);
   for (const { target, writes } of lists)
     for (const write of writes) {
-      moment.noteLater(write);
+      moment.noteLater(target.keyspace, write);
       const { key, deleted, writtenAtUs } = write;
       if (deleted && writtenAtUs > moment.us && isInScope(scope, target.keyspace, key))
         deletedUs = Math.min(deletedUs, writtenAtUs);

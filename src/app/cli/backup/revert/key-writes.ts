@@ -6,7 +6,9 @@ import type { LoggedWrite } from '../../../../data/feed/history/writes-since.ts'
 export class Moment {
   /** In µs since 1970. */
   readonly us: number;
+  /** The transactions that wrote or locked a key before the moment, and each of them with each key that it wrote. */
   readonly #earlier = new Set<string>();
+  readonly #finished = new Set<string>();
   readonly #split = new Set<string>();
 
   constructor(us: number) {
@@ -14,13 +16,16 @@ export class Moment {
   }
 
   /** Takes every write once for `noteEarlier`, and then once for `noteLater`. */
-  noteEarlier({ transactionId, writtenAtUs }: LoggedWrite): void {
-    if (transactionId !== null && writtenAtUs <= this.us) this.#earlier.add(transactionId);
+  noteEarlier(keyspace: string, { key, row, transactionId, writtenAtUs }: LoggedWrite): void {
+    if (transactionId === null || writtenAtUs > this.us) return;
+    this.#earlier.add(transactionId);
+    if (row !== null) this.#finished.add(`${transactionId} ${keyspace}/${key}`);
   }
 
-  noteLater({ transactionId, writtenAtUs }: LoggedWrite): void {
-    if (transactionId !== null && writtenAtUs > this.us && this.#earlier.has(transactionId))
-      this.#split.add(transactionId);
+  noteLater(keyspace: string, { key, transactionId, writtenAtUs }: LoggedWrite): void {
+    if (transactionId === null || writtenAtUs <= this.us || !this.#earlier.has(transactionId)) return;
+    // A retry locks the keys again, even if its transaction has committed.
+    if (!this.#finished.has(`${transactionId} ${keyspace}/${key}`)) this.#split.add(transactionId);
   }
 
   /** A transaction takes effect once it has locked all its keys, so it is later if any of its versions is. */

@@ -83,7 +83,7 @@ export class PastKeys implements SavedKeyspace {
       const found = await readPast(this.target, asked, clock);
       for (const [index, [key, { isDeleted }]] of batch.entries()) {
         const versions = found[index];
-        if (versions) this.#keep({ key, versions }, isDeleted);
+        if (versions) this.#keep({ key, versions, wasLive: onlyDeleted && !isDeleted }, isDeleted);
         else this.pending.add(key);
       }
     }

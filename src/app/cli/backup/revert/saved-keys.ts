@@ -21,6 +21,8 @@ export interface SavedKey {
   readonly key: string;
   /** Oldest first, including those that have expired. Empty if the key did not exist. */
   readonly versions: readonly Version[];
+  /** Set if only deletions are undone, and the key existed at the end of the logs. The versions may then be outdated. */
+  readonly wasLive?: boolean;
 }
 
 /** A key to compare with the live keyspace. It is in the scope, or is a child that `--with-children` adds, or both. */

@@ -1,0 +1,238 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from '@jest/globals';
+import { seededRandom } from '../../../src/base/runtime/random.ts';
+import { sdl as boards, until, useGateways } from '../../client/models/support.ts';
+import { runAt } from '../../support/command.ts';
+import { runSeed } from '../../support/seed.ts';
+import { intercepting, revert as revertAt } from './revert-support.ts';
+
+const child = (name, parent, action) =>
+  `type ${name} @model @index(name: "byParent", fields: ["parentId"]) {
+    id: ID! text: String parentId: ID parent: ${parent} @belongsTo(field: "parentId", onDelete: ${action}) }`;
+const world = useGateways(`${boards}
+  type Shelf @model { id: ID! text: String }
+  ${child('Folder', 'Shelf', 'CASCADE')}
+  ${child('Sheet', 'Folder', 'CASCADE')}
+  ${child('Pin', 'Folder', 'SET_NULL')}`);
+let count = 0;
+
+const revert = (time, args, options) => revertAt(world.edge, `--to=${time}`, args, options);
+const run = (args, options) => runAt(world.edge, ['restore', '--revert', ...args], options);
+
+/** Returns a time after all earlier writes and before all later ones, even if the gateways' clocks differ a little. */
+async function now() {
+  await sleep(100);
+  const time = new Date().toISOString();
+  await sleep(100);
+  return time;
+}
+
+async function create(settings = '') {
+  const name = `k${++count}`;
+  await world.admin(`mutation { createKeyspace(input: { name: "${name}" ${settings} }) { name } }`);
+  return name;
+}
+
+/** Writes keys in order. Null deletes one. */
+async function write(keyspace, values, overwrite = true) {
+  for (const [key, value] of Object.entries(values))
+    await world.admin(
+      value === null
+        ? 'mutation ($keyspace: String!, $key: String!) { delete(keyspace: $keyspace, key: $key) { writeId } }'
+        : `mutation ($keyspace: String!, $key: String!, $value: JSON!) { put(keyspace: $keyspace, key: $key, value: $value, overwrite: ${overwrite}) { writeId } }`,
+      { keyspace, key, value },
+    );
+}
+
+async function read(keyspace, prefix = '') {
+  const { range } = await world.admin(
+    `{ range(keyspace: "${keyspace}", prefix: "${prefix}", first: 100) { nodes { key current { value inConflict siblings { value deleted } } } } }`,
+  );
+  const valueOf = ({ value, inConflict, siblings }) =>
+    inConflict ? new Set(siblings.flatMap((one) => (one.deleted ? [] : [one.value]))) : value;
+  return Object.fromEntries(range.nodes.map(({ key, current }) => [key, valueOf(current)]));
+}
+
+const onReplicas = (sql, values, replicas = world.edge.cluster.replicas) =>
+  Promise.all(replicas.map(({ id }) => world.edge.cluster.query(id, sql, values)));
+
+/** Leaves the logs as if the keys had been written long ago. */
+const forgetWrites = (keyspace) => onReplicas('delete from changes where keyspace = $1', [keyspace]);
+
+test.each([
+  '',
+  'conflicts: MERGE',
+  'conflicts: LAST_WRITE_WINS',
+  'replication: LEADER',
+  'minimumWriteLevel: LINEARIZABLE, defaultWriteLevel: LINEARIZABLE',
+])('random writes are undone without the rows that stored the old values: { %s }', async (settings) => {
+  const [keyspace, random] = [await create(settings), seededRandom(runSeed)];
+  const scramble = async () => {
+    for (let step = 0; step < 30; step += 1) {
+      const key = `${random.next() < 0.8 ? 'in' : 'out'}/${Math.floor(random.next() * 10)}`;
+      const value = random.next() < 0.3 ? null : { n: ++count };
+      await write(keyspace, { [key]: value }, settings !== '' || random.next() < 0.7);
+    }
+  };
+  await scramble();
+  const saved = await read(keyspace, 'in/');
+  await forgetWrites(keyspace);
+  const time = await now();
+  await scramble();
+  const outside = await read(keyspace, 'out/');
+  expect(await read(keyspace, 'in/')).not.toEqual(saved);
+  const args = `--keyspace ${keyspace} --prefix in/ --accept-loss`;
+  const dry = await revert(time, `${args} --dry-run`);
+  expect(await revert(time, args)).toMatchObject({ code: 0, counts: dry.counts });
+  expect(await read(keyspace)).toEqual({ ...saved, ...outside });
+  expect(Object.keys((await revert(time, args)).counts)).toEqual(['unchanged']);
+});
+
+test('--only-deleted brings back the last values, also of keys that are newer than the time', async () => {
+  const keyspace = await create();
+  await write(keyspace, { old: 1, edited: 1, kept: 1, gone: 1 });
+  await write(keyspace, { gone: null });
+  const time = await now();
+  await write(keyspace, { edited: 2, kept: 2, newer: 1 });
+  await write(keyspace, { old: null, edited: null, newer: null, gone: null });
+  const plain = await revert(time, `--keyspace ${keyspace} --key newer`);
+  expect(plain.err).toContain(`${keyspace}/newer was created after that time, and then deleted`);
+  const result = await revert(time, `--keyspace ${keyspace} --only-deleted`);
+  expect(result).toMatchObject({ code: 0, counts: { restored: 3, kept: 1 } });
+  expect(await read(keyspace)).toEqual({ old: 1, edited: 2, newer: 1, kept: 2 });
+});
+
+test("an age needs no preparation, and a user's open list shows the rows again", async () => {
+  const board = await world.board('abc');
+  const column = (await world.open('ada')).column({ boardId: board.boardId });
+  await column.shows('abc');
+  await world.admin('mutation { deleteRange(keyspace: "Task") { deleted } }');
+  await column.shows('');
+  const { code } = await run(['--to', '10 minutes ago', '--keyspace', 'Task', '--only-deleted']);
+  expect(code).toBe(0);
+  await column.shows('abc');
+});
+
+test('a parent comes back with the descendants and links that it had when it was deleted', async () => {
+  await write('Shelf', { a: { text: 'old' }, aOther: {} });
+  await write('Folder', { a1: { parentId: 'a' }, aOther: { parentId: 'aOther' } });
+  await write('Sheet', { a1: { parentId: 'a1' }, aOther: { parentId: 'aOther' } });
+  await write('Pin', { a1: { parentId: 'a1' }, a2: {} });
+  const time = await now();
+  await write('Shelf', { a: { text: 'new' } });
+  await write('Folder', { a2: { parentId: 'a' } });
+  await write('Sheet', { a1: { parentId: 'a1', text: 'new' }, a2: { parentId: 'a2' }, aOther: null });
+  await write('Pin', { a2: { parentId: 'a2' } });
+  const readChildren = () => Promise.all(['Folder', 'Sheet', 'Pin'].map((name) => read(name, 'a')));
+  const saved = await readChildren();
+  await now();
+  await write('Shelf', { a: null });
+  await until(async () =>
+    expect((await readChildren()).slice(1)).toEqual([{}, { a1: { parentId: null }, a2: { parentId: null } }]),
+  );
+  const args = '--keyspace Shelf --key a --with-children';
+  for (const more of [' --dry-run', ''])
+    expect((await revert(time, args + more)).counts).toEqual({ restored: 5, relinked: 2 });
+  expect((await revert(time, args)).counts).toEqual({ unchanged: 7 });
+  expect(await readChildren()).toEqual(saved);
+  expect((await read('Shelf')).a).toEqual({ text: 'old' });
+});
+
+test.each([
+  ['--keyspace Shelf --key ID --with-children'],
+  ['--keyspace Shelf --keyspace Folder --keyspace Sheet --prefix ID'],
+])('children that a cascade deletes after the first scan are not missed: %s', async (args) => {
+  const id = `race${++count}x`;
+  await write('Shelf', { [id]: {} });
+  await write('Folder', { [id]: { parentId: id } });
+  await write('Sheet', { [id]: { parentId: id } });
+  const time = await now();
+  await write('Shelf', { [id]: null });
+  await until(async () => expect(await read('Sheet', id)).toEqual({}));
+  // The rows of the cascade reach the logs only when the revert first looks up a value.
+  const rename = (from, to) =>
+    onReplicas(`update changes set tenant = $2 where tenant = $1 and key = $3 and keyspace <> 'Shelf'`, [from, to, id]);
+  const [[{ tenant }]] = await onReplicas('select tenant from changes where key = $1', [id]);
+  await rename(tenant, 'hidden');
+  const reveal = (send) => rename('hidden', tenant).then(send);
+  const result = await intercepting(/pastEntries/, reveal, () => revert(time, args.replace('ID', id)));
+  expect(result).toMatchObject({ code: 0, counts: { restored: 3 } });
+});
+
+test('a key whose earlier value is unknown is named, and the command fails', async () => {
+  const keyspace = await create();
+  await write(keyspace, { a: 1, b: 1 });
+  const time = await now();
+  await world.admin(`mutation { deleteRange(keyspace: "${keyspace}", consistency: ALL) { deleted } }`);
+  // An older gateway logs no replaced values.
+  await onReplicas(`update changes set replaced_siblings = null where keyspace = $1 and key = 'b'`, [keyspace]);
+  expect(await revert(time, `--keyspace ${keyspace}`)).toMatchObject({
+    code: 3,
+    counts: { restored: 1, skipped: 1 },
+    lines: [{ key: 'b', reason: expect.stringContaining('Its earlier value is unknown') }],
+  });
+  expect(await read(keyspace)).toEqual({ a: 1 });
+});
+
+test('a minority of the logs may be too short, but not a majority', async () => {
+  const keyspace = await create();
+  await write(keyspace, { a: 1 });
+  const time = await now();
+  await world.admin(`mutation { delete(keyspace: "${keyspace}", key: "a", consistency: ALL) { writeId } }`);
+  const [first, second] = world.edge.cluster.replicas;
+  try {
+    await onReplicas('update changes_trimmed set at = now()', [], [first]);
+    expect(await revert(time, `--keyspace ${keyspace} --dry-run`)).toMatchObject({
+      counts: { restored: 1 },
+      err: expect.stringContaining(`the log of ${first.id} was not used`),
+    });
+    await onReplicas('update changes_trimmed set at = now()', [], [second]);
+    await expect(revert(time, `--keyspace ${keyspace}`)).rejects.toThrow(
+      `The log of ${second.id} does not reach back that far`,
+    );
+  } finally {
+    await onReplicas('update changes_trimmed set at = null');
+  }
+});
+
+test('large values are read in smaller batches', async () => {
+  const keyspace = await create();
+  const keys = Array.from({ length: 80 }, (_, index) => `k${index}`);
+  await write(keyspace, Object.fromEntries(keys.map((key) => [key, key.repeat(80_000)])));
+  const time = await now();
+  await write(keyspace, Object.fromEntries(keys.map((key) => [key, null])));
+  expect((await revert(time, `--keyspace ${keyspace} --dry-run`)).counts).toEqual({ restored: 80 });
+});
+
+test('history has the version that the oldest logged write replaced', async () => {
+  const keyspace = await create();
+  await world.admin(`mutation { put(keyspace: "${keyspace}", key: "a", value: 1, consistency: ALL) { writeId } }`);
+  await forgetWrites(keyspace);
+  await write(keyspace, { a: null });
+  const { history } = await world.admin(
+    `{ history(keyspace: "${keyspace}", key: "a") { versions { version { value } replacedAt } } }`,
+  );
+  expect(history.versions).toEqual([
+    { version: { value: null }, replacedAt: null },
+    { version: { value: 1 }, replacedAt: expect.any(String) },
+  ]);
+});
+
+test('a keyspace that was dropped since is refused', async () => {
+  const keyspace = await create();
+  const time = await now();
+  await world.admin(`mutation { dropKeyspace(name: "${keyspace}") }`);
+  await world.admin(`mutation { createKeyspace(input: { name: "${keyspace}" }) { name } }`);
+  await expect(revert(time, `--keyspace ${keyspace}`)).rejects.toThrow('was dropped or replaced since then');
+  expect((await revert(await now(), `--keyspace ${keyspace}`)).code).toBe(0);
+});
+
+test.each([
+  [[], 'needs a time'],
+  [['--to', '1h', 'night.backup'], 'either --to or a backup'],
+  [['--to', 'yesterday'], '--to must be a valid time'],
+  [['--to', '2026-03-02T14:05:00'], 'with a UTC offset'],
+  [['--to', '2999-01-01T00:00:00Z'], 'in the future'],
+])('%j is refused', async (args, message) => {
+  await expect(run([...args, '--keyspace', 'Shelf'])).rejects.toThrow(message);
+});
