@@ -77,6 +77,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: "A trigger's cost to writes, its delay, and the heap beside a large backlog",
     options: `[--only rates,delay,backlog] [--records 100000] ${partOptions}`,
   },
+  undo: {
+    summary: 'A revert of 1,000 keys to a time, as the change logs grow',
+    options: '[OTHER ROWS (100000 1000000)]...',
+  },
 };
 
 const overview = `Usage: npm run bench -- [NAME] [options]

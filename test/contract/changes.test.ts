@@ -240,8 +240,10 @@ describe.each([
   test('a scan passes every row once, and each row has the cell that it replaced', async () => {
     const { session, done } = subject;
     const rows = [];
-    for (let window; !window || window.after < window.last; ) {
-      const step = await done(session.scan({ ranges: keyspaces.map(wholeOf), ageMs: 3_600_000, window }));
+    for (let window; !window || window.after < window.last;) {
+      const step = await done(
+        session.scan({ ranges: keyspaces.map(wholeOf), ageMs: 3_600_000, window }),
+      );
       expect(step.isComplete).toBe(true);
       rows.push(...step.rows);
       ({ window } = step);

@@ -44,7 +44,8 @@ const nestedDocuments: Readonly<Record<string, string>> = {
   'Tenant.identityProviders': '{ tenant { identityProviders { issuer } } }',
   'Tenant.jobs': '{ tenant { jobs { id } } }',
   'Keyspace.rules': '{ keyspace(name: "demo") { rules { keys } } }',
-  'Keyspace.writesSince': '{ keyspace(name: "demo") { writesSince(time: "2026-01-01T00:00:00Z") { endCursor } } }',
+  'Keyspace.writesSince':
+    '{ keyspace(name: "demo") { writesSince(time: "2026-01-01T00:00:00Z") { endCursor } } }',
   'Keyspace.pastEntries': '{ keyspace(name: "demo") { pastEntries(keys: []) { key } } }',
   'Keyspace.levelStatistics': '{ keyspace(name: "demo") { levelStatistics { requests } } }',
   'Index.progress': '{ keyspace(name: "demo") { indexes { progress } } }',

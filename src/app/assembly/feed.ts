@@ -5,6 +5,8 @@ import type { FeedDeps } from '../../data/feed/feed-options.ts';
 import { isKeyMoving } from '../../data/feed/keyspaces/moves.ts';
 import { readCells } from '../../data/service/read/copies.ts';
 import { startTrimming } from '../../data/feed/trim.ts';
+import { decodeRecord } from '../../data/topology/record-codec.ts';
+import { topologyOf } from '../../data/topology/record.ts';
 import type { Clock } from '../../base/runtime/clock.ts';
 import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
@@ -25,6 +27,12 @@ export function feedTopology(assembled: AssembledStore) {
   return {
     epoch: () => cluster.topology.epoch,
     topology: () => cluster.topology,
+    topologyIn(cell) {
+      const record = decodeRecord(cell);
+      if (!record) return undefined;
+      const { epoch, leaders, queued } = record;
+      return { ...topologyOf(record), isFounding: epoch === 1 && !leaders && !queued };
+    },
     cellsOf: (keyspace, key) => readCells(deps.clock, cluster.placeKey(keyspace, key)),
     onAdopted: (listener) => cluster.onAdopted(listener),
     refreshTopology: () => cluster.refresh(),

@@ -159,7 +159,9 @@ export const configSchema = z
       .positive()
       .max(8_760)
       .default(24)
-      .describe('Change log retention. A subscriber with an older cursor receives a `FeedGap`.'),
+      .describe(
+        'Change log retention, and so how far back `restore --revert --to` reaches. A subscriber with an older cursor receives a `FeedGap`.',
+      ),
     markEverySeconds: z
       .int()
       .min(0)

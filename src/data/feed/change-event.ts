@@ -1,7 +1,11 @@
 import type { Caller, Entry } from '../service/store.ts';
 import type { FeedMemory } from './feed-memory.ts';
-import type { PastEntry, PastKey } from './history/past-entries.ts';
-import type { WritePage, WritesSinceArguments } from './history/writes-since.ts';
+import type {
+  PastEntry,
+  PastKey,
+  WritePage,
+  WritesSinceArguments,
+} from './history/undo-contract.ts';
 import type { KeyHistory } from './history/past-versions.ts';
 import type { LevelName } from '../metadata/levels.ts';
 import type { Conditions } from '../../replication/indexing/selection.ts';

@@ -1,5 +1,4 @@
 import type { Cell } from '../causality/cell.ts';
-import type { ChangedKey, KeyRange } from './change-source.ts';
 import type { StoredKeyspace } from './index-store.ts';
 
 /** The calls of a change log that tell which keys were written, and what each write replaced. */
@@ -14,7 +13,11 @@ export interface UndoLog {
 }
 
 export interface ScanQuery {
-  readonly ranges: readonly KeyRange[];
+  /** The keys in [`from`, `to`) of each keyspace. */
+  readonly ranges: readonly (StoredKeyspace & {
+    readonly from: string;
+    readonly to: string | undefined;
+  })[];
   /** The scan has the rows that were logged in this time, and had committed when it began. */
   readonly ageMs: number;
   /** Absent in the first call. */
@@ -37,7 +40,8 @@ export interface ScanStep {
   readonly statusAgeMs: number;
 }
 
-export interface ScannedRow extends ChangedKey {
+export interface ScannedRow extends StoredKeyspace {
+  readonly key: string;
   readonly seq: number;
   /** The complete cell after the change. */
   readonly cell: Cell;

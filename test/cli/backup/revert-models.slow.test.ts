@@ -86,6 +86,15 @@ test("a user's open list shows the rows again", async () => {
   await column.shows('abc');
 });
 
+test('a deleted record that the backup lacks is named', async () => {
+  await write('Note', { namedOld: { title: 'a' } });
+  const file = await backUp();
+  await write('Note', { namedNew: { title: 'a' } });
+  await write('Note', { namedOld: null, namedNew: null });
+  const { err } = await revert(file, '--keyspace Note --prefix named --only-deleted --dry-run');
+  expect(err.match(/Note\/\w+/g)).toEqual(['Note/namedNew']);
+});
+
 test('records keep their generated ID, author and creation time, and counters and sets keep working', async () => {
   const token = await userToken(world.edge.url, { sub: 'ada' });
   const asAda = (query) =>

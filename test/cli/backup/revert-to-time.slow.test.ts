@@ -57,7 +57,8 @@ const onReplicas = (sql, values, replicas = world.edge.cluster.replicas) =>
   Promise.all(replicas.map(({ id }) => world.edge.cluster.query(id, sql, values)));
 
 /** Leaves the logs as if the keys had been written long ago. */
-const forgetWrites = (keyspace) => onReplicas('delete from changes where keyspace = $1', [keyspace]);
+const forgetWrites = (keyspace) =>
+  onReplicas('delete from changes where keyspace = $1', [keyspace]);
 
 test.each([
   '',
@@ -65,28 +66,31 @@ test.each([
   'conflicts: LAST_WRITE_WINS',
   'replication: LEADER',
   'minimumWriteLevel: LINEARIZABLE, defaultWriteLevel: LINEARIZABLE',
-])('random writes are undone without the rows that stored the old values: { %s }', async (settings) => {
-  const [keyspace, random] = [await create(settings), seededRandom(runSeed)];
-  const scramble = async () => {
-    for (let step = 0; step < 30; step += 1) {
-      const key = `${random.next() < 0.8 ? 'in' : 'out'}/${Math.floor(random.next() * 10)}`;
-      const value = random.next() < 0.3 ? null : { n: ++count };
-      await write(keyspace, { [key]: value }, settings !== '' || random.next() < 0.7);
-    }
-  };
-  await scramble();
-  const saved = await read(keyspace, 'in/');
-  await forgetWrites(keyspace);
-  const time = await now();
-  await scramble();
-  const outside = await read(keyspace, 'out/');
-  expect(await read(keyspace, 'in/')).not.toEqual(saved);
-  const args = `--keyspace ${keyspace} --prefix in/ --accept-loss`;
-  const dry = await revert(time, `${args} --dry-run`);
-  expect(await revert(time, args)).toMatchObject({ code: 0, counts: dry.counts });
-  expect(await read(keyspace)).toEqual({ ...saved, ...outside });
-  expect(Object.keys((await revert(time, args)).counts)).toEqual(['unchanged']);
-});
+])(
+  'random writes are undone without the rows that stored the old values: { %s }',
+  async (settings) => {
+    const [keyspace, random] = [await create(settings), seededRandom(runSeed)];
+    const scramble = async () => {
+      for (let step = 0; step < 30; step += 1) {
+        const key = `${random.next() < 0.8 ? 'in' : 'out'}/${Math.floor(random.next() * 10)}`;
+        const value = random.next() < 0.3 ? null : { n: ++count };
+        await write(keyspace, { [key]: value }, settings !== '' || random.next() < 0.7);
+      }
+    };
+    await scramble();
+    const saved = await read(keyspace, 'in/');
+    await forgetWrites(keyspace);
+    const time = await now();
+    await scramble();
+    const outside = await read(keyspace, 'out/');
+    expect(await read(keyspace, 'in/')).not.toEqual(saved);
+    const args = `--keyspace ${keyspace} --prefix in/ --accept-loss`;
+    const dry = await revert(time, `${args} --dry-run`);
+    expect(await revert(time, args)).toMatchObject({ code: 0, counts: dry.counts });
+    expect(await read(keyspace)).toEqual({ ...saved, ...outside });
+    expect(Object.keys((await revert(time, args)).counts)).toEqual(['unchanged']);
+  },
+);
 
 test('--only-deleted brings back the last values, also of keys that are newer than the time', async () => {
   const keyspace = await create();
@@ -121,14 +125,21 @@ test('a parent comes back with the descendants and links that it had when it was
   const time = await now();
   await write('Shelf', { a: { text: 'new' } });
   await write('Folder', { a2: { parentId: 'a' } });
-  await write('Sheet', { a1: { parentId: 'a1', text: 'new' }, a2: { parentId: 'a2' }, aOther: null });
+  await write('Sheet', {
+    a1: { parentId: 'a1', text: 'new' },
+    a2: { parentId: 'a2' },
+    aOther: null,
+  });
   await write('Pin', { a2: { parentId: 'a2' } });
   const readChildren = () => Promise.all(['Folder', 'Sheet', 'Pin'].map((name) => read(name, 'a')));
   const saved = await readChildren();
   await now();
   await write('Shelf', { a: null });
   await until(async () =>
-    expect((await readChildren()).slice(1)).toEqual([{}, { a1: { parentId: null }, a2: { parentId: null } }]),
+    expect((await readChildren()).slice(1)).toEqual([
+      {},
+      { a1: { parentId: null }, a2: { parentId: null } },
+    ]),
   );
   const args = '--keyspace Shelf --key a --with-children';
   for (const more of [' --dry-run', ''])
@@ -151,11 +162,16 @@ test.each([
   await until(async () => expect(await read('Sheet', id)).toEqual({}));
   // The rows of the cascade reach the logs only when the revert first looks up a value.
   const rename = (from, to) =>
-    onReplicas(`update changes set tenant = $2 where tenant = $1 and key = $3 and keyspace <> 'Shelf'`, [from, to, id]);
+    onReplicas(
+      `update changes set tenant = $2 where tenant = $1 and key = $3 and keyspace <> 'Shelf'`,
+      [from, to, id],
+    );
   const [[{ tenant }]] = await onReplicas('select tenant from changes where key = $1', [id]);
   await rename(tenant, 'hidden');
   const reveal = (send) => rename('hidden', tenant).then(send);
-  const result = await intercepting(/pastEntries/, reveal, () => revert(time, args.replace('ID', id)));
+  const result = await intercepting(/pastEntries/, reveal, () =>
+    revert(time, args.replace('ID', id)),
+  );
   expect(result).toMatchObject({ code: 0, counts: { restored: 3 } });
 });
 
@@ -163,9 +179,14 @@ test('a key whose earlier value is unknown is named, and the command fails', asy
   const keyspace = await create();
   await write(keyspace, { a: 1, b: 1 });
   const time = await now();
-  await world.admin(`mutation { deleteRange(keyspace: "${keyspace}", consistency: ALL) { deleted } }`);
+  await world.admin(
+    `mutation { deleteRange(keyspace: "${keyspace}", consistency: ALL) { deleted } }`,
+  );
   // An older gateway logs no replaced values.
-  await onReplicas(`update changes set replaced_siblings = null where keyspace = $1 and key = 'b'`, [keyspace]);
+  await onReplicas(
+    `update changes set replaced_siblings = null where keyspace = $1 and key = 'b'`,
+    [keyspace],
+  );
   expect(await revert(time, `--keyspace ${keyspace}`)).toMatchObject({
     code: 3,
     counts: { restored: 1, skipped: 1 },
@@ -178,7 +199,9 @@ test('a minority of the logs may be too short, but not a majority', async () => 
   const keyspace = await create();
   await write(keyspace, { a: 1 });
   const time = await now();
-  await world.admin(`mutation { delete(keyspace: "${keyspace}", key: "a", consistency: ALL) { writeId } }`);
+  await world.admin(
+    `mutation { delete(keyspace: "${keyspace}", key: "a", consistency: ALL) { writeId } }`,
+  );
   const [first, second] = world.edge.cluster.replicas;
   try {
     await onReplicas('update changes_trimmed set at = now()', [], [first]);
@@ -206,7 +229,9 @@ test('large values are read in smaller batches', async () => {
 
 test('history has the version that the oldest logged write replaced', async () => {
   const keyspace = await create();
-  await world.admin(`mutation { put(keyspace: "${keyspace}", key: "a", value: 1, consistency: ALL) { writeId } }`);
+  await world.admin(
+    `mutation { put(keyspace: "${keyspace}", key: "a", value: 1, consistency: ALL) { writeId } }`,
+  );
   await forgetWrites(keyspace);
   await write(keyspace, { a: null });
   const { history } = await world.admin(
@@ -223,7 +248,9 @@ test('a keyspace that was dropped since is refused', async () => {
   const time = await now();
   await world.admin(`mutation { dropKeyspace(name: "${keyspace}") }`);
   await world.admin(`mutation { createKeyspace(input: { name: "${keyspace}" }) { name } }`);
-  await expect(revert(time, `--keyspace ${keyspace}`)).rejects.toThrow('was dropped or replaced since then');
+  await expect(revert(time, `--keyspace ${keyspace}`)).rejects.toThrow(
+    'was dropped or replaced since then',
+  );
   expect((await revert(await now(), `--keyspace ${keyspace}`)).code).toBe(0);
 });
 

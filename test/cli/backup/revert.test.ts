@@ -220,7 +220,7 @@ test('a revert says that it cannot bring back a key that is newer than the backu
   ]) {
     const { code, err, ...result } = await revert(file, `--keyspace ${keyspace} ${args}`);
     expect([code, result.counts, err.match(/^Warning.*/gm) ?? []]).toEqual([0, counts, warnings]);
-    expect(err).toMatch(/as they were in the backup of \d{4}-.*created later.*--base --at/s);
+    expect(err).toMatch(/as they were in the backup of \d{4}-.*created later.*--to TIME/s);
   }
 });
 

@@ -30,6 +30,12 @@ function fieldAt(path: string): GraphQLField<unknown, unknown> {
   return schema.getType(type).getFields()[name];
 }
 
+/** The required arguments of fields below the root. */
+const nestedArguments = {
+  writesSince: '(time: "2026-01-01T00:00:00Z")',
+  pastEntries: '(keys: [{ key: "docs/mia/known", rows: [] }])',
+};
+
 /** Selects every field that is reachable from a type. A guarded field fails its parent, so it can be left out. */
 function selectionOf(type: GraphQLNamedType, withGuarded: boolean): string {
   if (isLeafType(type)) return '';
@@ -42,7 +48,7 @@ function selectionOf(type: GraphQLNamedType, withGuarded: boolean): string {
     ? schema.getPossibleTypes(type).map((member) => `... on ${member.name}${select(member)}`)
     : Object.values(type.getFields())
         .filter(isOpen)
-        .map((field) => field.name + select(field.type));
+        .map((field) => field.name + (nestedArguments[field.name] ?? '') + select(field.type));
   return ` { __typename ${parts.join(' ')} }`;
 }
 

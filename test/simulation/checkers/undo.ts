@@ -25,15 +25,17 @@ export function checkPastNotes(all: readonly NoteWrite[], past: PastNotes): read
     const values = past.values.get(key);
     const since = writes.filter(({ start, end }) => start > past.at.end && end < past.start);
     if (values === undefined)
-      return since.some(({ value }) => value !== null) ? [`missed key: ${past.name} lacks ${key}`] : [];
+      return since.some(({ value }) => value !== null)
+        ? [`missed key: ${past.name} lacks ${key}`]
+        : [];
     if (values === null) return [];
-    if (values === 'live') return mayBeLive(writes, past) ? [] : [`missed deletion: ${past.name} keeps ${key}`];
+    if (values === 'live')
+      return mayBeLive(writes, past) ? [] : [`missed deletion: ${past.name} keeps ${key}`];
     // A key that is created again during the search may be found with that value.
     if (past.onlyDeleted && values.length > 0 && isPossible(writes, values, past)) return [];
     const moments = past.onlyDeleted ? beforeDeletions(writes, past) : [past.at];
     if (moments.some((moment) => isPossible(writes, values, moment))) return [];
-    if (process.env.DBG) console.log(key, past.onlyDeleted, past.at, past.start, past.end, writes.map((w) => `${w.value} ${w.start/1e6}-${w.end/1e6}`));
-return [`wrong past: ${past.name} has [${values.join()}] in ${key}`];
+    return [`wrong past: ${past.name} has [${values.join()}] in ${key}`];
   });
 }
 
@@ -58,7 +60,11 @@ function beforeDeletions(writes: readonly NoteWrite[], past: PastNotes): readonl
   return certain ? deletions : [past.at, ...deletions];
 }
 
-function isPossible(writes: readonly NoteWrite[], values: readonly number[], at: Interval): boolean {
+function isPossible(
+  writes: readonly NoteWrite[],
+  values: readonly number[],
+  at: Interval,
+): boolean {
   const last = writes.findLast(({ end }) => end < at.start);
   const current = writes.filter(({ start }) => start < at.end && start >= (last?.start ?? 0));
   const unknown = writes.filter(({ start, end }) => start < at.end && end === Infinity);

@@ -31,12 +31,16 @@ export const undoControls: readonly Control[] = [
     })),
   },
   {
-    name: "a revert reads the current cells",
+    name: 'a revert reads the current cells',
     scenario: 'undo',
     violation: /^wrong past/,
     defects: withFeed((feed) => ({
       pastEntries: (caller, name, keys) =>
-        feed.pastEntries(caller, name, keys.map(({ key }) => ({ key, rows: [], timeUs: Number.MAX_SAFE_INTEGER }))),
+        feed.pastEntries(
+          caller,
+          name,
+          keys.map(({ key }) => ({ key, rows: [], timeUs: Number.MAX_SAFE_INTEGER })),
+        ),
     })),
   },
 ];

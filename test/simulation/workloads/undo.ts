@@ -94,12 +94,14 @@ class Undoer {
         const set = (key, values) => found.set(nameOf({ keyspace: target.keyspace, key }), values);
         for (const key of absent) set(key, []);
         for (const key of pending) set(key, null);
-        for (const { key, versions, wasLive } of saved) set(key, wasLive ? 'live' : versions.map(({ json }) => JSON.parse(json)));
+        for (const { key, versions, wasLive } of saved)
+          set(key, wasLive ? 'live' : versions.map(({ json }) => JSON.parse(json)));
       }
       return found;
     } catch (error) {
       const isRefusal = /^Nothing was changed/.test(error.message);
-      if (!isRefusal && !(error instanceof StoreError) && !(error instanceof GatewayKilled)) throw error;
+      if (!isRefusal && !(error instanceof StoreError) && !(error instanceof GatewayKilled))
+        throw error;
       this.#world.note(`a revert fails: ${error.message}`);
       return undefined;
     }

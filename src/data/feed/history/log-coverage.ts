@@ -1,9 +1,13 @@
 /** Decides whether the logs that a scan has read include every write that a majority acknowledged. It does no I/O. */
 import type { Topology } from '../../../replication/placement/membership.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
-import type { TopologyRecord } from '../../topology/record.ts';
 
-/** What a scan has learned about the period. It is plain JSON, because a cursor carries it. */
+/** `isFounding` is set if the record is as a new cluster first stores it. */
+export interface LoggedTopology extends Topology {
+  readonly isFounding: boolean;
+}
+
+/** The facts that a scan has learned about the period. It is plain JSON, because a cursor carries it. */
 export interface Findings {
   /** When the replica of each log that was read to its end was last admitted, in ms since 1970. */
   readonly admittedAtMs: Readonly<Record<string, number>>;
@@ -33,18 +37,18 @@ const foundingMs = 60_000;
 /** Adds a topology record that was stored in the period, at `atMs`. */
 export function withTopology(
   findings: Findings,
-  record: TopologyRecord,
+  record: LoggedTopology,
   { atMs, hasOtherCopies }: { readonly atMs: number; readonly hasOtherCopies: boolean },
 ): Findings {
-  const { epoch, change, leaders, queued } = record;
-  const members = servingMembers({ members: record.members, move: change });
+  const { epoch, isFounding } = record;
+  const members = servingMembers(record);
   return {
     ...findings,
     members: [...new Set([...findings.members, ...members])],
     ...(epoch < (findings.first?.epoch ?? Infinity) && {
       first: { epoch, members: record.members.map(({ id }) => id) },
     }),
-    ...(epoch === 1 && !change && !leaders && !queued && { foundedAtMs: atMs }),
+    ...(isFounding && { foundedAtMs: atMs }),
     ...(hasOtherCopies && { hadOtherCopies: true }),
   };
 }
@@ -57,7 +61,7 @@ export function coverageOf(
   findings: Findings,
   period: {
     readonly sinceMs: number;
-    readonly topology: Pick<Topology, 'epoch' | 'members' | 'move'>;
+    readonly topology: Topology;
     readonly groups: readonly (readonly string[])[];
     readonly copies: number;
   },
@@ -87,11 +91,6 @@ export function coverageOf(
 }
 
 /** Until a move reaches NEW, every quorum includes a majority of the old members. */
-function servingMembers({
-  members,
-  move,
-}: Pick<Topology, 'members'> & {
-  readonly move?: Pick<NonNullable<Topology['move']>, 'stage' | 'members'> | undefined;
-}): readonly string[] {
+function servingMembers({ members, move }: Topology): readonly string[] {
   return (move?.stage === 'NEW' ? move.members : members).map(({ id }) => id);
 }

@@ -18,21 +18,8 @@ import { convergenceOf } from '../../metadata/policies.ts';
 import { toEntryInTurn, versionsToRestore } from '../../service/entry.ts';
 import { Holders } from '../keyspaces/holders.ts';
 import { maxListedKeys, parseSelector } from '../selector.ts';
+import type { PastEntry, PastKey } from './undo-contract.ts';
 import type { UndoDeps } from './undo-deps.ts';
-
-/** Asks for a key's state before some writes. */
-export interface PastKey {
-  readonly key: string;
-  /** For each replica that has one, its first row with a version after `timeUs`. Without a time, its last deletion. */
-  readonly rows: readonly { readonly replica: string; readonly row: number }[];
-  readonly timeUs?: number | null | undefined;
-}
-
-export interface PastEntry {
-  readonly key: string;
-  /** Oldest first, with those that have expired. Empty if the key did not exist, and null if that is unknown. */
-  readonly versions: readonly Sibling[] | null;
-}
 
 const maxConcurrentReads = 100;
 

@@ -4,8 +4,9 @@ import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import type { Signer } from '../../service/signing/signer.ts';
 import type { HolderDeps } from '../keyspaces/holders.ts';
+import type { LoggedTopology } from './log-coverage.ts';
 
-/** What the searches for an undo need. */
+/** The dependencies of the searches that serve a revert to a time. */
 export interface UndoDeps extends HolderDeps {
   readonly clock: Clock;
   readonly signer: Signer;
@@ -13,6 +14,8 @@ export interface UndoDeps extends HolderDeps {
   readonly canServe?: (replica: string) => boolean;
   /** Default: one in which the sources are the members. */
   readonly topology?: () => Topology;
+  /** Decodes a cell of the topology record. */
+  readonly topologyIn?: (cell: Cell) => LoggedTopology | undefined;
   /** Returns the key's cell on each primary that responds, by replica. It repairs nothing. */
   readonly cellsOf?: (keyspace: Keyspace, key: string) => Promise<ReadonlyMap<string, Cell>>;
 }

@@ -9,42 +9,12 @@ import type { ScannedRow, ScanWindow } from '../../../replication/replica/undo-l
 import { decodeKeyspaceRecord, keyspaceOf } from '../../metadata/keyspaces/keyspace-record.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { toEntryInTurn } from '../../service/entry.ts';
-import { keyspaceId } from '../../topology/range-edits.ts';
-import { decodeRecord } from '../../topology/record-codec.ts';
-import { isTopologyKeyspace } from '../../topology/topology-manager.ts';
 import { Holders } from '../keyspaces/holders.ts';
 import { listedKeys, parseSelector } from '../selector.ts';
 import { coverageOf, noFindings, withTopology, type Findings } from './log-coverage.ts';
 import { newestVersion } from './past-entries.ts';
+import type { LoggedWrite, WritePage, WritesSinceArguments } from './undo-contract.ts';
 import type { UndoDeps } from './undo-deps.ts';
-
-export interface WritesSinceArguments {
-  /** In ms since 1970. */
-  readonly timeMs: number;
-  readonly prefix?: string | null | undefined;
-  readonly keys?: readonly string[] | null | undefined;
-  readonly after?: string | null | undefined;
-}
-
-/** A write as one replica logged it. */
-export interface LoggedWrite {
-  readonly key: string;
-  readonly replica: string;
-  /** The number of the log row. Null for a transaction's intent, which may never commit. */
-  readonly row: number | null;
-  readonly writtenAtUs: number;
-  /** Whether the key did not exist afterward. */
-  readonly deleted: boolean;
-  readonly transactionId: string | null;
-}
-
-export interface WritePage {
-  readonly writes: readonly LoggedWrite[];
-  /** Null on the last page. Only that page has the other fields. */
-  readonly endCursor: string | null;
-  readonly unreadReplicas: readonly string[];
-  readonly problem: string | null;
-}
 
 /** The state of a scan, which reads the logs one after another. */
 interface Cursor {
@@ -194,7 +164,7 @@ class Scan {
 
   #addRecord(row: ScannedRow, atMs: number): void {
     const { tenant, name, storageName } = this.#keyspace;
-    if (!isTopologyKeyspace(row)) {
+    if (row.storageName === 'keyspaces') {
       const record = decodeKeyspaceRecord(row.cell);
       if (
         record?.dropped ||
@@ -203,9 +173,9 @@ class Scan {
         this.isReplaced = true;
       return;
     }
-    const record = decodeRecord(row.cell);
+    const record = this.#deps.topologyIn?.(row.cell);
     if (!record) return;
-    const id = keyspaceId(this.#keyspace);
+    const id = `${tenant}/${storageName}`;
     const hasOtherCopies = !isDeepStrictEqual(record.copies?.[id], this.#topology.copies?.[id]);
     const findings = withTopology(this.cursor.findings, record, { atMs, hasOtherCopies });
     this.cursor = { ...this.cursor, findings };

@@ -1,8 +1,10 @@
 /** Plans a revert to the values in a backup. */
+import type { LoggedWrite } from '../../../../data/feed/history/undo-contract.ts';
 import { tenantNameOf } from '../../../../security/tenancy/principal.ts';
 import type { Flags } from '../../args.ts';
 import type { CliContext } from '../../context.ts';
 import { printable } from '../../output/printable.ts';
+import { SpooledList } from '../../transfer/write/spooled-list.ts';
 import { openBackup, type BackupSource } from '../backup-source.ts';
 import {
   isIncomplete,
@@ -12,6 +14,7 @@ import {
   type BackupSummary,
   type KeyspaceSummary,
 } from '../verify.ts';
+import { canReadLogs, scanWrites } from './log-queries.ts';
 import type { Plan } from './plan.ts';
 import {
   candidatesOf,
@@ -22,6 +25,10 @@ import {
   type SavedKeyspace,
 } from './saved-keys.ts';
 import type { Revert, RevertSource } from './source.ts';
+import type { Target } from './targets.ts';
+
+/** The warnings about keys that a backup lacks stop here. */
+const maxExamined = 1_000;
 
 /** Verifies the whole file. */
 export async function backupSource(
@@ -53,7 +60,7 @@ export async function backupSource(
     },
     async fill(plan, revert) {
       selected = selectKeyspaces(summary, revert);
-      missing = await fillPlan(plan, { source, selected }, revert);
+      missing = await fillPlan(plan, { source, selected, time: summary.time }, revert);
     },
     explain() {
       const lines = [
@@ -95,10 +102,14 @@ function selectKeyspaces(
   return saved;
 }
 
-/** Returns the IDs of the named keys that were already deleted, and that the backup lacks. */
+/** Returns the IDs of deleted keys that it cannot bring back. */
 async function fillPlan(
   plan: Plan,
-  { source, selected }: { source: BackupSource; selected: readonly KeyspaceSummary[] },
+  {
+    source,
+    selected,
+    time,
+  }: { source: BackupSource; selected: readonly KeyspaceSummary[]; time: string },
   revert: Revert,
 ): Promise<readonly string[]> {
   const { ctx, spool, targets, scope, children, policy } = revert;
@@ -127,17 +138,37 @@ async function fillPlan(
       await plan.add(target, await findNewKeys(live, keys, spool), policy);
     }
     await plan.add(target, candidatesOf(one, scope, ancestors), policy);
-    missing.push(...(await findUnrecoverable(one, revert)));
+    missing.push(...(await findUnrecoverable(one, time, revert)));
   }
   return missing;
 }
 
-/** Returns the IDs of the deleted keys that `--key` names and the backup lacks. A range cannot list deleted keys. */
+/** Returns the IDs of some selected keys that are deleted, and that the backup lacks. */
 async function findUnrecoverable(
-  { target: { keyspace }, keys }: SavedKeyspace,
-  { scope, spool, targets }: Revert,
+  { target, keys }: SavedKeyspace,
+  time: string,
+  revert: Revert,
 ): Promise<Iterable<string>> {
-  if (!scope.keys || !scope.keyspaces.has(keyspace)) return [];
-  const absent = [...(await findNewKeys(scope.keys, keys, spool))];
-  return targets.findDeleted(absent.map(({ key }) => ({ keyspace, key })));
+  const { scope, spool, targets } = revert;
+  const { keyspace } = target;
+  if (!scope.keyspaces.has(keyspace)) return [];
+  const deleted = scope.keys ?? (await deletedSince(target, time, revert));
+  const absent = Iterator.from(await findNewKeys(deleted, keys, spool)).take(maxExamined);
+  const names = new Set(absent.map(({ key }) => key));
+  return targets.findDeleted([...names].map((key) => ({ keyspace, key })));
+}
+
+/** A range cannot list deleted keys, so this asks the logs. It finds none without the ADMIN role, or past their age. */
+async function deletedSince(
+  target: Target,
+  time: string,
+  { ctx: { clock }, caller, scope: { prefix }, spool, policy }: Revert,
+): Promise<Iterable<string>> {
+  if (!policy.onlyDeleted || !canReadLogs(caller)) return [];
+  const keys = new SpooledList<string>(spool);
+  const onWrite = ({ key, deleted }: LoggedWrite): void => {
+    if (deleted) keys.push(key);
+  };
+  await scanWrites(target, { time, prefix }, { clock, onWrite }).catch(() => undefined);
+  return keys;
 }

@@ -5,6 +5,7 @@ import { printable } from '../../output/printable.ts';
 import { formatQuantity } from '../../output/progress.ts';
 import { idOf, refOf } from '../../transfer/write/change.ts';
 import { Moment } from './key-writes.ts';
+import { canReadLogs } from './log-queries.ts';
 import { PastKeys } from './past-keys.ts';
 import { candidatesOf, findAncestors, isInScope, newCandidate } from './saved-keys.ts';
 import type { Revert, RevertSource } from './source.ts';
@@ -21,9 +22,11 @@ export function logSource(timeMs: number): RevertSource {
   let all: readonly PastKeys[] = [];
   return {
     repetition: `the command with --to ${time}`,
-    check({ role }) {
-      if (role !== 'ADMIN' && role !== 'OPERATOR')
-        throw new Error(`--to reads the change logs, which needs the ADMIN role; got ${role}.`);
+    check(caller) {
+      if (!canReadLogs(caller))
+        throw new Error(
+          `--to reads the change logs, which needs the ADMIN role; got ${caller.role}.`,
+        );
     },
     async fill(plan, revert) {
       const { scope, targets, children, policy, report } = revert;
@@ -109,7 +112,8 @@ export async function readPastKeys(revert: Revert, moment: Moment): Promise<read
 /** Finds the transactions that the moment would split. Returns when the first record in the scope was deleted. */
 function survey(lists: readonly PastKeys[], moment: Moment, { scope }: Revert): number {
   let deletedUs = Infinity;
-  for (const { target, writes } of lists) for (const write of writes) moment.noteEarlier(target.keyspace, write);
+  for (const { target, writes } of lists)
+    for (const write of writes) moment.noteEarlier(target.keyspace, write);
   for (const { target, writes } of lists)
     for (const write of writes) {
       moment.noteLater(target.keyspace, write);

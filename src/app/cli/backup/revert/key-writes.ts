@@ -1,6 +1,5 @@
 /** Finds the log rows that hold a key's earlier value. It does no I/O. */
-import type { PastKey } from '../../../../data/feed/history/past-entries.ts';
-import type { LoggedWrite } from '../../../../data/feed/history/writes-since.ts';
+import type { LoggedWrite, PastKey } from '../../../../data/feed/history/undo-contract.ts';
 
 /** The moment to return to. */
 export class Moment {
@@ -23,7 +22,8 @@ export class Moment {
   }
 
   noteLater(keyspace: string, { key, transactionId, writtenAtUs }: LoggedWrite): void {
-    if (transactionId === null || writtenAtUs <= this.us || !this.#earlier.has(transactionId)) return;
+    if (transactionId === null || writtenAtUs <= this.us || !this.#earlier.has(transactionId))
+      return;
     // A retry locks the keys again, even if its transaction has committed.
     if (!this.#finished.has(`${transactionId} ${keyspace}/${key}`)) this.#split.add(transactionId);
   }

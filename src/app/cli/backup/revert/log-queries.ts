@@ -1,11 +1,15 @@
 /** Asks a gateway what the change logs say about a keyspace. */
 import type { Clock } from '../../../../base/runtime/clock.ts';
-import type { PastKey } from '../../../../data/feed/history/past-entries.ts';
-import type { LoggedWrite, WritePage } from '../../../../data/feed/history/writes-since.ts';
+import type {
+  LoggedWrite,
+  PastKey,
+  WritePage,
+} from '../../../../data/feed/history/undo-contract.ts';
 import { RejectedError } from '../../client/graphql-client.ts';
 import { toVersions, type Version } from '../../transfer/import/versions.ts';
 import type { StoredVersion } from '../../transfer/stored-keys.ts';
 import { retryTransient } from '../../transfer/transient-errors.ts';
+import type { Caller } from './source.ts';
 import type { Target } from './targets.ts';
 
 export interface WriteSelection {
@@ -19,6 +23,10 @@ const writesQuery = `query ($name: String!, $time: DateTime!, $prefix: String, $
     writes { key replica row writtenAtUs deleted transactionId } endCursor unreadReplicas problem } } }`;
 const pastQuery = `query ($name: String!, $keys: [_PastKeyInput!]!) {
   keyspace(name: $name) { result: pastEntries(keys: $keys) { versions { value expiresAt } } } }`;
+
+export function canReadLogs({ role }: Caller): boolean {
+  return role === 'ADMIN' || role === 'OPERATOR';
+}
 
 /** Passes on each logged write, and returns the replicas whose logs do not count. Throws if writes may be missing. */
 export async function scanWrites(

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../../base/runtime/clock.ts';
-import type { LoggedWrite } from '../../../../data/feed/history/writes-since.ts';
+import type { LoggedWrite } from '../../../../data/feed/history/undo-contract.ts';
 import { maxListedKeys } from '../../../../data/feed/selector.ts';
 import type { Spool } from '../../transfer/import/spool.ts';
 import { inBatches, KeyBuckets, SpooledList } from '../../transfer/write/spooled-list.ts';
