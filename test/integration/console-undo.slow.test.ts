@@ -11,7 +11,8 @@ import {
 } from '../support/console.ts';
 import { eventually } from '../support/store.ts';
 
-const { newTenant } = setUpConsole();
+// The tests share one cluster. The last one kills replicas.
+const { run, open, newTenant, cluster } = setUpConsole({ shared: false });
 
 const schema = `
   type Board @model {
@@ -222,4 +223,51 @@ browserTest.each(['SIBLINGS', 'MERGE', 'LAST_WRITE_WINS'])(
     await restore(page);
     expect(await tenant.get('plain', 'k')).toMatchObject({ value: { first: 1 }, expiresAt: null });
   },
+);
+
+browserTest(
+  'the command that the dialog shows brings back a record with its children',
+  async () => {
+    const tenant = await setUp();
+    await tenant.put('Board', 'launch', launch);
+    await tenant.put('Task', 'book', { boardId: 'launch' });
+    // The command cannot tell the writes of one millisecond apart.
+    const writtenMs = Date.now();
+    await eventually(() => expect(Date.now()).toBeGreaterThan(writtenMs + 50));
+    await tenant.remove('Board', 'launch');
+    await eventually(async () => expect(await tenant.valueOf('Task', 'book')).toBeNull());
+    const dialog = await choose(await tenant.open('data/Board/launch'), 'Launch');
+    const command = await dialog.locator('.copyable pre').innerText();
+    expect(await tenant.command(command.split(' ').slice(1))).toMatchObject({ code: 0 });
+    expect(await tenant.valueOf('Board', 'launch')).toEqual(launch);
+    expect(await tenant.valueOf('Task', 'book')).toEqual({ boardId: 'launch' });
+  },
+);
+
+browserTest(
+  'a version returns with the concurrent write that was merged with it',
+  async () => {
+    await run('mutation { createKeyspace(input: { name: "merged", conflicts: MERGE }) { id } }');
+    const target = 'keyspace: "merged", key: "k"';
+    const put = (rest) =>
+      eventually(() => run(`mutation { put(${target}, ${rest}) { writeId } }`), 60_000);
+    const read = async () =>
+      (await run(`{ get(${target}, consistency: ALL) { entry { current { value context } } } }`))
+        .entry.current;
+    await put('value: { base: 0 }, consistency: ALL');
+    for (const id of ['replica-2', 'replica-3']) await cluster().kill(id);
+    await put('value: { left: 1 }, consistency: ONE');
+    await cluster().kill('replica-1');
+    for (const id of ['replica-2', 'replica-3']) await cluster().restart(id);
+    await put('value: { right: 2 }, consistency: QUORUM');
+    await cluster().restart('replica-1');
+    const merged = { base: 0, left: 1, right: 2 };
+    await eventually(async () => expect((await read()).value).toEqual(merged), 60_000);
+    await put(`value: { damaged: 3 }, context: "${(await read()).context}", consistency: ALL`);
+    const page = await open('keys/merged/k');
+    await see(await choose(page, '"left"'), 'together with the concurrent writes');
+    await restore(page);
+    expect((await read()).value).toEqual(merged);
+  },
+  180_000,
 );

@@ -8,14 +8,14 @@ import { send } from './edge.ts';
 import { startRealEdge } from './real-edge.ts';
 
 /** Starts a gateway and a browser. A page that reports an error, or asks another host, fails its test. */
-export function setUpConsole() {
+export function setUpConsole({ shared = true } = {}) {
   let edge;
   let browser;
   let opened = [];
   let tenants = 0;
   beforeAll(async () => {
     await updateConsole();
-    edge = await startRealEdge({}, { shared: true });
+    edge = await startRealEdge({}, { shared });
     if (hasBrowser()) browser = await launchBrowser();
   });
   afterEach(async () => {
@@ -70,7 +70,7 @@ export function setUpConsole() {
     };
   }
 
-  return { open, newTenant };
+  return { run, open, newTenant, cluster: () => edge.cluster };
 }
 
 export const button = (scope, name) => scope.getByRole('button', { name, exact: true });

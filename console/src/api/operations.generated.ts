@@ -522,6 +522,24 @@ export type WriteResolution =
    */
   | 'SUPERSEDED';
 
+/** A row of a change log, as `_LoggedWrite` names it. */
+export type _LogRowInput = {
+  /** The replica. */
+  readonly replica: string;
+  /** The number of the row. */
+  readonly row: number;
+};
+
+/** A key for `Keyspace.pastEntries`. */
+export type _PastKeyInput = {
+  /** The key. */
+  readonly key: string;
+  /** For each replica that lists one, its first write after that time, or its last deletion. */
+  readonly rows: ReadonlyArray<_LogRowInput>;
+  /** The time of the value, in microseconds since 1970. Default: just before the key's last deletion. */
+  readonly timeUs?: number | null | undefined;
+};
+
 export type AuditQueryVariables = Exact<{
   first: number;
   after?: string | null | undefined;
@@ -990,6 +1008,24 @@ export type RestoreParentMutationVariables = Exact<{
 
 
 export type RestoreParentMutation = { readonly compareAndSet: { readonly applied: boolean, readonly entry: { readonly current: { readonly revision: string, readonly exists: boolean, readonly inConflict: boolean, readonly updatedAt: string | null, readonly expiresAt: string | null, readonly context: string, readonly siblings: ReadonlyArray<{ readonly dot: string, readonly writtenAt: string, readonly expiresAt: string | null, readonly json: string | null }> } }, readonly receipt: { readonly level: ConsistencyLevel | null, readonly region: string | null, readonly stalenessMs: number | null, readonly replicationFactor: number, readonly required: number, readonly answered: number, readonly stale: number, readonly repaired: number, readonly hinted: number, readonly overlapping: boolean, readonly leader: string | null, readonly elapsedMs: number, readonly replicas: ReadonlyArray<{ readonly replica: string, readonly region: string | null, readonly zone: string | null, readonly role: ReplicaRole, readonly status: ReplicaStatus, readonly elapsedMs: number | null, readonly reason: string | null }> } } };
+
+export type WritesSinceQueryVariables = Exact<{
+  keyspace: string;
+  key: string;
+  time: string;
+  after?: string | null | undefined;
+}>;
+
+
+export type WritesSinceQuery = { readonly keyspace: { readonly writesSince: { readonly endCursor: string | null, readonly unreadReplicas: ReadonlyArray<string>, readonly problem: string | null, readonly writes: ReadonlyArray<{ readonly replica: string, readonly row: number | null, readonly writtenAtUs: number }> } } | null };
+
+export type PastEntryQueryVariables = Exact<{
+  keyspace: string;
+  key: _PastKeyInput;
+}>;
+
+
+export type PastEntryQuery = { readonly keyspace: { readonly pastEntries: ReadonlyArray<{ readonly versions: ReadonlyArray<{ readonly expiresAt: string | null, readonly json: string | null }> | null }> } | null };
 
 export type RulesQueryVariables = Exact<{
   keyspace: string;
@@ -2773,6 +2809,34 @@ fragment Receipt on Receipt {
     reason
   }
 }`) as unknown as TypedDocumentString<RestoreParentMutation, RestoreParentMutationVariables>;
+export const WritesSinceDocument = new TypedDocumentString(`
+    query WritesSince($keyspace: String!, $key: String!, $time: DateTime!, $after: Cursor) {
+  keyspace(name: $keyspace) {
+    writesSince(time: $time, keys: [$key], after: $after) {
+      writes {
+        replica
+        row
+        writtenAtUs
+      }
+      endCursor
+      unreadReplicas
+      problem
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<WritesSinceQuery, WritesSinceQueryVariables>;
+export const PastEntryDocument = new TypedDocumentString(`
+    query PastEntry($keyspace: String!, $key: _PastKeyInput!) {
+  keyspace(name: $keyspace) {
+    pastEntries(keys: [$key]) {
+      versions {
+        expiresAt
+        json: value
+      }
+    }
+  }
+}
+    `) as unknown as TypedDocumentString<PastEntryQuery, PastEntryQueryVariables>;
 export const RulesDocument = new TypedDocumentString(`
     query Rules($keyspace: String!) {
   keyspace(name: $keyspace) {

@@ -20,6 +20,8 @@ export interface Restorable {
   readonly replacedAt: string;
   /** Whether the key had another version at the same time. */
   readonly wasConcurrent: boolean;
+  /** Set if `json` includes the concurrent writes. */
+  readonly isMerged?: true;
 }
 
 export function toRestorable(
@@ -140,9 +142,13 @@ function fieldChanges(
   });
 }
 
+export function lastMomentOf({ replacedAt }: Restorable): string {
+  return new Date(Date.parse(replacedAt) - 1).toISOString();
+}
+
 /** Returns the command that reverts a key to the last moment of a version, which has the most children. */
-export function revertCommand(keyspace: string, key: string, { replacedAt }: Restorable): string {
-  const time = new Date(Date.parse(replacedAt) - 1).toISOString();
+export function revertCommand(keyspace: string, key: string, version: Restorable): string {
+  const time = lastMomentOf(version);
   // After a space, a value that starts with a hyphen would be taken for an option.
   const keyOption = `--key${key.startsWith('-') ? '=' : ' '}${shellWord(key)}`;
   return `quorate restore --revert --to ${time} --keyspace ${shellWord(keyspace)} ${keyOption}`;

@@ -21,6 +21,7 @@ import { listFormat } from '../ui/format.ts';
 import { UserText } from '../ui/user-text.tsx';
 import { RaceWarning } from '../write/concurrent-writes.tsx';
 import { ChangeTable } from './change-table.tsx';
+import { withConcurrentWrites } from './merged-version.ts';
 import { findMissingParent, type MissingParent } from './parents.ts';
 import { fitToModel, planRestore, revertCommand, type Plan, type Restorable } from './plan.ts';
 
@@ -66,6 +67,8 @@ export function RestoreDialog({ onRestored, onClose, ...subject }: RestoreDialog
       <div ref={content} class="restore" aria-busy={!data && !error}>
         <p class="muted">
           This version was written on {new Date(subject.version.writtenAt).toLocaleString()}.
+          {data?.version.isMerged &&
+            ' It is restored together with the concurrent writes that were merged with it.'}
         </p>
         {error && <ErrorMessage error={error} onRetry={refetch} />}
         <WriteError
@@ -75,9 +78,7 @@ export function RestoreDialog({ onRestored, onClose, ...subject }: RestoreDialog
           advice={data?.shape && misfitAdvice}
         />
         {parent && <ParentProblem {...parent} />}
-        {data && (
-          <CommandAdvice {...subject} childModels={data.childModels} current={data.current} />
-        )}
+        {data && <CommandAdvice {...subject} {...data} />}
         {plan && <PlanView plan={plan} keyspace={keyspace} />}
       </div>
     </ModalForm>
@@ -86,12 +87,13 @@ export function RestoreDialog({ onRestored, onClose, ...subject }: RestoreDialog
 
 type Preview = Awaited<ReturnType<typeof loadPreview>>;
 
-async function loadPreview({ keyspace, name: key, version }: Subject) {
+async function loadPreview({ keyspace, name: key, version: chosen }: Subject) {
   const consistency =
     writeLevelOf(keyspace) === 'LINEARIZABLE' ? 'LINEARIZABLE' : readLevelOf(keyspace);
-  const [catalog, { get }] = await Promise.all([
+  const [catalog, { get }, version] = await Promise.all([
     request(ModelShapesDocument, {}),
     request(KeyDocument, { keyspace: keyspace.name, key, consistency }),
+    withConcurrentWrites(keyspace, key, chosen),
   ]);
   const models = parseModels(catalog.models.json);
   const shape = models.find(({ name }) => name === keyspace.name)?.shape;
@@ -102,11 +104,19 @@ async function loadPreview({ keyspace, name: key, version }: Subject) {
   const childModels = models
     .filter((model) => model.shape.cascades?.some(({ parent }) => parent === keyspace.name))
     .map(({ name, names }) => names.type ?? name);
-  return { shape, current, json, childModels, findParent, parent: await findParent(current) };
+  return {
+    shape,
+    version,
+    current,
+    json,
+    childModels,
+    findParent,
+    parent: await findParent(current),
+  };
 }
 
 function useRestore(subject: Subject, preview: Preview | undefined, onRestored: () => void) {
-  const { keyspace, name: key, version } = subject;
+  const { keyspace, name: key } = subject;
   const [lateParent, setLateParent] = useState<MissingParent>();
   const editor = useEditor(
     () => 'restore the version',
@@ -123,6 +133,7 @@ function useRestore(subject: Subject, preview: Preview | undefined, onRestored: 
   const current = editor.rejection?.current ?? editor.lastEdit?.baseState ?? preview?.current;
   const restore = (): void => {
     if (!preview || !current) return;
+    const { version } = preview;
     editor.run({
       keyspace: keyspace.name,
       key,
@@ -133,8 +144,7 @@ function useRestore(subject: Subject, preview: Preview | undefined, onRestored: 
       keepsChildren: !current.exists && (preview.shape?.isParent ?? preview.childModels.length > 0),
     });
   };
-  const plan =
-    preview && current && planRestore({ ...preview, keyspace, version, current }, gatewayNowMs());
+  const plan = preview && current && planRestore({ ...preview, keyspace, current }, gatewayNowMs());
   return { editor, plan, parent: lateParent ?? preview?.parent, restore };
 }
 
