@@ -1,6 +1,9 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { systemClock as clock } from '../../src/base/runtime/clock.ts';
 import { deadlineIn } from '../../src/base/runtime/deadline.ts';
+import { createLwwCell, lastWriteWins } from '../../src/replication/causality/convergence.ts';
+import { withIdempotencyRecord } from '../../src/replication/coordinator/write/change.ts';
+import { joinInto } from '../../src/replication/repair/join-into.ts';
 import { postgresLogScanner } from '../../src/replication/replica/postgres/changes/log-scanner.ts';
 import { startTestCluster } from '../support/cluster.ts';
 import { eventually, openReplica } from '../support/store.ts';
@@ -92,4 +95,29 @@ test('another incarnation and trimmed rows are gaps', async () => {
     gap: undefined,
     keys: rest,
   });
+});
+
+test('a row has the records of the last-write-wins writes that lost on arrival, and no other', async () => {
+  const from = await cut();
+  const write = (key, name, counter) => {
+    const version = { dot: { actor: 'a', counter }, writtenAtUs: counter, value: '1' };
+    const cell = createLwwCell({ ...version, writeId: `retryable-${name}-f` });
+    const change = { retryable: { id: `retryable-${name}`, fingerprint: 'f' } };
+    const request = { ref: { ...keyspaces[0], key }, convergence: lastWriteWins };
+    const keyed = withIdempotencyRecord(cell, change, counter);
+    return joinInto(replica, { ...request, cell: keyed }, deadlineIn(clock, 20_000));
+  };
+  await Promise.all(['1', '2', '3'].map((key) => write(key, 'first', 5)));
+  await Promise.all([write('1', 'winner', 6), write('2', 'late', 4), write('3', 'later', 3)]);
+  const { rows } = await scan({ from, to: await cut() });
+  const records = rows.flatMap(({ key, cell }) =>
+    [...(cell.outcomes?.keys() ?? [])].map((id) => [key, id]),
+  );
+  expect([rows.length, records.sort()]).toEqual([
+    6,
+    [
+      ['2', 'retryable-late'],
+      ['3', 'retryable-later'],
+    ],
+  ]);
 });

@@ -56,7 +56,7 @@ const written = [
 const swapped = [
   ...written,
   ...['int8[]', 'text[]', 'text[]', 'int8[]', 'bool[]', 'int[]', 'int8[]', 'bool[]'],
-  ...['text[]', 'bool[]', 'int8'],
+  ...['text[]', 'bool[]', 'int8', 'text[]'],
 ];
 const accepted = [
   ...address,
@@ -181,7 +181,7 @@ test.each([
   const put = (nth: number) => {
     const gone = goneAt[nth % 2] ?? 'null';
     const state = `'{[]}', '{${nth}}', '{${nth + 1}}', '{""}', '{1e15}', '{5}', '{${gone}}'`;
-    const terms = `'{0}', '{""}', '{""}', '{${nth}}', '{f}', '{null}', '{0}', '{f}', '{null}', '{f}', 9`;
+    const terms = `'{0}', '{""}', '{""}', '{${nth}}', '{f}', '{null}', '{0}', '{f}', '{null}', '{f}', 9, '{}'`;
     return client.query(`execute swapped ('{t}', '{hot}', '{key}', ${state}, ${terms})`);
   };
   const counts = async () => {

@@ -68,7 +68,7 @@ const writes = await Promise.all(urls.map((url) => lane(url, keepNewestCells, to
 /** Leader keys cost memory and connections, so they are set up only when measured. */
 const isLed = process.env['LED'] !== undefined;
 const swaps = await Promise.all(
-  (isLed ? urls : []).map((url) => lane(url, swapCells, topologyEpoch)),
+  (isLed ? urls : []).map((url) => lane(url, swapCells, topologyEpoch, [])),
 );
 
 const accepts = await Promise.all(

@@ -35,7 +35,8 @@ function laterRecord(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
   return b.atUs > a.atUs ? b : a;
 }
 
-function joinRecords(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
+/** Merges two records with one ID. */
+export function joinRecords(a: OutcomeRecord, b: OutcomeRecord): OutcomeRecord {
   if (isSameRecord(a, b)) return a;
   const winner = winningRecord(a, b);
   const isDisputed = a.fingerprint !== b.fingerprint || a.disputed || b.disputed;

@@ -58,6 +58,7 @@ import {
   changesOf,
   rowsInRange,
   toLogged,
+  toLoggedWrite,
   withStoredOutcomes,
   toPage,
   stored,
@@ -480,7 +481,7 @@ export class MemoryReplica implements Replica {
     this.#rows.set(refName(row.ref), { ...row, emptied: before?.emptied ?? 0, isRelisted });
     const replaced = toLogged(before?.cell ?? emptyCell);
     const marks = { ...removedBy(row, before), ...(isLock ? { isLock } : { replaced }) };
-    this.changes.push({ ref: row.ref, cell: toLogged(row.cell), ...marks });
+    this.changes.push({ ref: row.ref, cell: toLoggedWrite(row, before), ...marks });
     this.identityStore.recordCommit();
   }
 

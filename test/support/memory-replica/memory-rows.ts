@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { emptyCell, type Cell, intentOf } from '../../../src/replication/causality/cell.ts';
+import { lostRecords } from '../../../src/replication/causality/lost-records.ts';
 import {
   digestOf,
   encodeCell,
@@ -65,6 +66,14 @@ export function toLogged(cell: Cell): Cell {
   const canHide = (record: OutcomeRecord) =>
     record.settlement?.stage === 'fenced' || attemptsOf(record).length > 1;
   return !outcomes || outcomes.values().some(canHide) ? cell : rest;
+}
+
+/** Like `toLogged`, for a write. Matches `orLostRecords` in Postgres. */
+export function toLoggedWrite({ cell, stamp }: MemoryRow, before?: MemoryRow): Cell {
+  const logged = toLogged(cell);
+  if (logged.outcomes || stamp === '') return logged;
+  const outcomes = lostRecords(before?.cell, cell);
+  return before && outcomes.size > 0 ? { ...logged, outcomes } : logged;
 }
 
 /** Matches the trigger `quorate_index_update`. */

@@ -1,6 +1,7 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { restoreRecords } from '../../../../src/app/cli/backup/restore.ts';
 import { me } from '../../../support/bench.ts';
+import { at as order, twoRegions } from '../../../service/write/two-regions.ts';
 import { openSite, valuesIn } from './site.ts';
 
 const at = { keyspace: 'k', key: 'x' };
@@ -79,3 +80,73 @@ test('a first attempt stays hidden if its retry was replaced', async () => {
   for (const n of [1, 2]) await bench.run(put(other, n, 'QUORUM'));
   expect(valuesIn(await replayed()).k).toEqual({ x: 2 });
 });
+
+test('the retry of a last-write-wins write that lost on arrival changes nothing', async () => {
+  const { bench, replayed } = await open({ conflicts: 'LAST_WRITE_WINS' });
+  const sendSwaps = delaySwaps(bench);
+  const late = put(bench, 1, 'QUORUM');
+  await bench.clock.advance(10);
+  await bench.run(bench.addGateway().store.put(me, { ...at, value: '2' }, { level: 'ALL' }));
+  sendSwaps();
+  await bench.run(late);
+  const restored = await restore(await replayed());
+  await restored.run(put(restored, 1, 'QUORUM'));
+  expect(await valuesAt(restored)).toEqual(['2']);
+});
+
+/** Holds back the swaps, which a last-write-wins write needs only with an idempotency key. */
+function delaySwaps({ replicas }) {
+  const { promise, resolve } = Promise.withResolvers();
+  for (const replica of replicas) {
+    const swap = replica.swap.bind(replica);
+    replica.swap = (ref, ...rest) =>
+      ref.tenant === me.tenant ? promise.then(() => swap(ref, ...rest)) : swap(ref, ...rest);
+  }
+  return resolve;
+}
+
+describe.each([5_000, 3_600_000])('in two regions, %i ms before a mark', (ageMs) => {
+  const once = { idempotencyKey: 'once' };
+  test.each([
+    ['eu', {}, once, 'b'],
+    ['us', {}, once, 'b'],
+    ['eu', { idempotencyKey: 'other' }, once, 'b'],
+    ['us', { idempotencyKey: 'other' }, once, 'b'],
+    ['eu', {}, { idempotencyKey: 'not a retry' }, 'a'],
+  ])('a write in %s with %j, followed by %j, leaves %j', async (region, between, last, winner) => {
+    const { world, replayed } = await openRegions();
+    world.cut();
+    await world.eu.put('a', once);
+    await world.bench.clock.advance(10);
+    await world[region].put('b', between);
+    await world.bench.clock.advance(10);
+    await world.us.put('a', last);
+    expect(await replayed(ageMs)).toBe(winner);
+  });
+});
+
+test('a provisional write does not count as a retry of an earlier use of its key', async () => {
+  const { world, replayed } = await openRegions();
+  world.cut();
+  await world.eu.put('a', { idempotencyKey: 'daily' });
+  await world.eu.put('b');
+  world.bench.clock.skewMs += 3_600_000;
+  await world.us.put('a', { idempotencyKey: 'daily' });
+  expect(await replayed(5_000)).toBe('a');
+});
+
+/** The commands reach both regions, even while the gateways do not. */
+async function openRegions() {
+  const world = await twoRegions({ conflicts: 'LAST_WRITE_WINS' });
+  const { bench } = world;
+  const addGateway = () => bench.createGateway('eu', { replicas: bench.replicas });
+  const { clock, replicas } = bench;
+  const site = openSite({ clock, replicas, gateway: {}, addGateway });
+  const base = await bench.run(site.backUp());
+  async function replayed(ageMs) {
+    clock.skewMs += ageMs;
+    const { atMs } = await bench.run(site.mark());
+    return valuesIn(await bench.run(site.backUpAt(base, atMs)))[order.keyspace][order.key];
+  }
+  return { world, replayed };
+}

@@ -42,7 +42,7 @@ export class CellSpool {
       pragma journal_mode = off;
       create table states (keyspace text, token integer, key text, source text, ended integer, at real, siblings text, context text, outcomes text);
       create unique index states_in_order on states (keyspace, token, key, source, ended);
-      create table outlines (keyspace text, token integer, key text, ballot real, at real, siblings text, context text);
+      create table outlines (keyspace text, token integer, key text, ballot real, at real, siblings text, context text, outcomes text);
       create index outlines_in_order on outlines (keyspace, token, key, ballot desc, at);
       begin`);
     // A blind upsert logs no outcomes, although the row keeps them.
@@ -55,9 +55,11 @@ export class CellSpool {
     const isLast = 'keyspace = ? and token = ? and key = ? and source = ? and ended = 0';
     this.#selectLast = this.#database.prepare(`select * from states where ${isLast}`);
     this.#end = this.#database.prepare(`update states set ended = ? where ${isLast}`);
-    this.#addOutline = this.#database.prepare('insert into outlines values (?, ?, ?, ?, ?, ?, ?)');
+    this.#addOutline = this.#database.prepare(
+      'insert into outlines values (?, ?, ?, ?, ?, ?, ?, ?)',
+    );
     this.#selectOutlines = this.#database.prepare(
-      'select siblings, context from outlines where keyspace = ? and token = ? and key = ? and at >= ? order by ballot desc, at',
+      'select siblings, context, outcomes from outlines where keyspace = ? and token = ? and key = ? and at >= ? order by ballot desc, at',
     );
     this.#selectKeys = this.#database.prepare(
       'select distinct token, key from states where keyspace = ? and (token, key) > (?, ?) order by token, key limit ?',
@@ -88,10 +90,10 @@ export class CellSpool {
     });
   }
 
-  /** Keeps a result of `outlineOf`. Unlike a state, it is never replaced. */
+  /** Keeps a result of `outlineOf`, or the lost records of a row. Unlike a state, it is never replaced. */
   addOutline(ref: KeyRef, outline: Cell, atMs: number): void {
-    const { siblings, context } = encodeCell(outline);
-    this.#addOutline.run(...columnsOf(ref), ballotOf(outline), atMs, siblings, context);
+    const { siblings, context, outcomes } = encodeCell(outline);
+    this.#addOutline.run(...columnsOf(ref), ballotOf(outline), atMs, siblings, context, outcomes);
   }
 
   /** Yields the highest ballot first, and within a ballot the oldest. */

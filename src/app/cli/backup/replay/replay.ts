@@ -3,6 +3,7 @@ import type { AssembledStore } from '../../../assembly/store.ts';
 import { decodeCell } from '../../../../replication/causality/cell-codec.ts';
 import { emptyCell, intentOf, join, type Cell } from '../../../../replication/causality/cell.ts';
 import type { Convergence } from '../../../../replication/causality/convergence.ts';
+import { noOutcomes } from '../../../../replication/causality/outcomes.ts';
 import { retentionUs } from '../../../../replication/causality/record-retention.ts';
 import type { CellSource } from '../../../../replication/replica/barrier.ts';
 import { refName, type CellRef } from '../../../../replication/replica/cell-ref.ts';
@@ -23,7 +24,13 @@ import { gapReasons, readWindow } from './log-window.ts';
 import { fromBase, hasSeenAll, isLate, statesAtMark, type KnownState } from './logged-cell.ts';
 import { Reach, type Leg, type Route } from './reach.ts';
 import { decidersIn, historyIn, placing, type KeyHistory } from './topology-history.ts';
-import { outlineOf, withDuplicateRecords, withRetryRecords } from './unlogged-records.ts';
+import {
+  hasLostRecords,
+  outlineOf,
+  withLwwRecords,
+  withDuplicateRecords,
+  withRetryRecords,
+} from './unlogged-records.ts';
 
 export interface ReplayOptions {
   readonly assembled: AssembledStore;
@@ -210,7 +217,10 @@ class ReplayedState {
     if (this.#hasMoves && isLate(row) && !wasDeciding(source, row)) return;
     const before = this.#hasMoves && this.#spool.last(row, source);
     if (before && !hasSeenAll(convergence, row.cell, before)) this.#spool.preserve(row, source);
-    this.#put(row, { source, cell: row.cell, atMs: row.atMs });
+    const { cell, atMs } = row;
+    const isPartial = hasLostRecords(cell);
+    if (isPartial) this.#spool.addOutline(row, { ...cell, siblings: [] }, atMs);
+    this.#put(row, { source, cell: isPartial ? { ...cell, outcomes: noOutcomes } : cell, atMs });
   }
 
   async #loadFile(records: AsyncIterable<BackupRecord>): Promise<void> {
@@ -260,15 +270,15 @@ class ReplayedState {
   #withUnloggedRecords(ref: CellRef, states: ReadonlyMap<string, Cell>): ReadonlyMap<string, Cell> {
     const { convergence, conflicts } = this.#keyspaceOf(ref);
     const sinceMs = this.#retriesSinceMs;
+    const options = { ...convergence, sinceUs: sinceMs * 1_000 };
     const complete = (state: Cell): Cell => {
+      if (convergence.isLww)
+        return withLwwRecords(state, (us) => this.#spool.outlines(ref, us / 1_000), options);
       const linked =
         state.siblings.length > 1
           ? withDuplicateRecords(state, this.#spool.outlines(ref), policies[conflicts])
           : state;
-      return withRetryRecords(linked, this.#spool.outlines(ref, sinceMs), {
-        ...convergence,
-        sinceUs: sinceMs * 1_000,
-      });
+      return withRetryRecords(linked, this.#spool.outlines(ref, sinceMs), options);
     };
     return new Map(states.entries().map(([id, state]) => [id, complete(state)]));
   }

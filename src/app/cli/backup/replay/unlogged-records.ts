@@ -8,24 +8,81 @@ import {
 } from '../../../../replication/causality/cell.ts';
 import type { Convergence } from '../../../../replication/causality/convergence.ts';
 import { PI } from '../../../../replication/causality/dot.ts';
-import { mergeOutcomes } from '../../../../replication/causality/merge-outcomes.ts';
+import { joinRecords, mergeOutcomes } from '../../../../replication/causality/merge-outcomes.ts';
 import {
   attemptsOf,
+  isIdempotencyRecord,
   noOutcomes,
   type OutcomeRecord,
 } from '../../../../replication/causality/outcomes.ts';
-import { isRetryableId, parseRetryableId } from '../../../../replication/causality/write-id.ts';
+import { candidatesOf } from '../../../../replication/causality/provisional.ts';
+import { retentionUs } from '../../../../replication/causality/record-retention.ts';
+import {
+  isRetryableId,
+  parseRetryableId,
+  recordIdOf,
+} from '../../../../replication/causality/write-id.ts';
 import { lineageOf } from '../../../../replication/paxos/lineage.ts';
 
 /** Returns what this module needs of a logged cell, or undefined if it needs nothing. */
-export function outlineOf({ siblings, context }: Cell, isRecent: boolean): Cell | undefined {
-  const versions = siblings
+export function outlineOf(cell: Cell, isRecent: boolean): Cell | undefined {
+  const versions = [...cell.siblings, ...(cell.siblings[0]?.rivals ?? [])]
     .filter((version) => (version.dot.actor === PI ? isRecent : retryableIdsOf(version).length > 0))
     .map(({ parts: _, intent: __, rivals: ___, ...version }) => ({
       ...version,
       value: version.value && '0',
     }));
-  return versions.length > 0 ? { siblings: versions, context } : undefined;
+  return versions.length > 0 ? { siblings: versions, context: cell.context } : undefined;
+}
+
+/** Reports whether a log row has `lostRecords`. Any other row has all records of its cell, or none. */
+export function hasLostRecords({ outcomes = noOutcomes }: Cell): boolean {
+  const hidesNothing = (record: OutcomeRecord): boolean =>
+    isIdempotencyRecord(record) && attemptsOf(record).length <= 1;
+  return outcomes.size > 0 && outcomes.values().every(hidesNothing);
+}
+
+/**
+ * Like `withRetryRecords`, for an LWW cell. A provisional version drops to the rank of its first attempt, which only
+ * another region may have logged, and long before the mark.
+ */
+export function withLwwRecords(
+  state: Cell,
+  outlinesSince: (us: number) => Iterable<Cell>,
+  { join, sinceUs }: Pick<Convergence, 'join'> & { readonly sinceUs: number },
+): Cell {
+  const provisional = candidatesOf(state).filter(({ isProvisional }) => isProvisional);
+  // An attempt before these times belongs to an earlier use of the idempotency key.
+  const starts = new Map(
+    provisional.map(({ writeId, dot }) => [
+      recordIdOf(writeId),
+      Math.min(sinceUs, dot.counter - retentionUs),
+    ]),
+  );
+  const untilUs = latestUs(state.context);
+  const records = new Map(state.outcomes);
+  for (const outline of outlinesSince(Math.min(sinceUs, ...starts.values())))
+    for (const [id, record] of lwwRecordsIn(outline))
+      if (record.atUs >= (starts.get(id) ?? sinceUs) && record.atUs <= untilUs) {
+        const known = records.get(id);
+        const isSameUse = known && known.atUs > record.atUs - retentionUs;
+        records.set(id, isSameUse ? joinRecords(known, record) : record);
+      }
+  return records.size > 0
+    ? join({ ...state, outcomes: records }, { ...state, outcomes: noOutcomes })
+    : state;
+}
+
+function* lwwRecordsIn({ siblings, outcomes }: Cell): Generator<readonly [string, OutcomeRecord]> {
+  yield* outcomes ?? [];
+  for (const { writeId, writtenAtUs: atUs, dot, isProvisional } of siblings) {
+    const { id, fingerprint } = parseRetryableId(writeId);
+    const minted = [[dot.actor, dot.counter] as const];
+    yield [
+      id,
+      { fingerprint, applied: true, atUs, ...(isProvisional && { minted, regional: true }) },
+    ];
+  }
 }
 
 /** Adds the records of the writes that were minted twice, which can hide a version of `state`. */

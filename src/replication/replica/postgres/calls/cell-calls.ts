@@ -10,6 +10,7 @@ import type { Cell } from '../../../causality/cell.ts';
 import { deletedAtMs } from '../../../causality/deleted-at.ts';
 import { tokenOf } from '../../../placement/token.ts';
 import type { Clock } from '../../../../base/runtime/clock.ts';
+import { lostRecords } from '../../../causality/lost-records.ts';
 import { isLockChange } from '../../../transactions/lock-changes.ts';
 import { refName } from '../../cell-ref.ts';
 import type { CellTerms } from '../../index-store.ts';
@@ -148,6 +149,7 @@ function swapKind(clock: Clock, isIndexed: boolean): CallKind<SwapCall, SwapResu
       calls.map(isLockSwap),
       ...(isIndexed ? termValues(calls) : []),
       oldestEpochOf(calls),
+      lostRecordsColumn(calls),
     ],
     cells: { nameOf: keyOf },
     replies: byPosition(swapReply),
@@ -191,6 +193,13 @@ export const pingKind: CallKind<undefined, undefined> = {
 
 export function isLockSwap({ request: { previous, next } }: SwapCall): boolean {
   return previous !== undefined && isLockChange(previous, next);
+}
+
+function lostRecordsColumn(calls: readonly SwapCall[]): readonly string[] {
+  const texts = calls.map(({ stamp, request, next }) =>
+    stamp === '' ? '' : encodeOutcomes(lostRecords(request.previous, next)),
+  );
+  return texts.some((text) => text !== '') ? texts : [];
 }
 
 /** Returns the `emptied` count that the row must have, or null if the swap mints no dot. */

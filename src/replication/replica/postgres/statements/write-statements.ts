@@ -54,6 +54,9 @@ const floor = 'case when i.accepts then i.promise_floor else 0 end';
 const isAppend = `ascii(i.siblings) = ascii(',')`;
 /** Cuts by bytes, because `left` would scan every character twice. */
 const withoutClosingBracket = `convert_from(substring(convert_to(c.siblings, getdatabaseencoding()) from 1 for octet_length(c.siblings) - 1), getdatabaseencoding())`;
+/** `lost` is an array with the `lostRecords` of each call. It is empty if no call has any. */
+const orLostRecords = (lost: string): string =>
+  `coalesce(nullif(${loggedOutcomes}, ''), (${lost}::text[])[n], '')`;
 const isSwapPostponed = `(c.digest = i.expected and ${removesTooMuch})`;
 
 /**
@@ -85,7 +88,7 @@ const swapStatement = (terms: TermClauses): Statement => ({
       where place is null and expected = 0 and in_time and is_current and ${sameIncarnation} and (pi = 0 or ${floor} <= pi) and coalesce(emptied, 0) = 0
       on conflict do nothing returning null::tid, false, ${writtenColumns}
     ),
-    ${logAndReport(loggedOutcomes)}
+    ${logAndReport(orLostRecords(parameterAfter({ ...swap, ...terms.columns }, 2)))}
     select i.n, i.is_applied, i.in_time, ${sameIncarnation},
       ${terms.ifLimited(`case when not ${isSwapPostponed} then c.siblings end`) || 'c.siblings'}, c.context, c.digest,
       greatest(c.promised, ${floor}), c.outcomes, c.emptied, ${clockAndTransaction}, i.is_current
