@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { basename, extname, join } from 'node:path';
+import { parseEnv } from 'node:util';
 import { expect } from '@jest/globals';
 import { findFreePorts } from '../../src/app/local-cluster/free-port.ts';
 import { axeViolations, launchBrowser } from '../support/browser.ts';
@@ -101,7 +102,63 @@ export async function followProductionGuide(project: string): Promise<void> {
 
   await follow('Back up', server);
   await follow('alerts', server);
+
+  await undoDeletion({ gateway, ci, step: steps.shift() });
   expect(steps).toEqual([]);
+
+  await cluster.kill(cluster.replicas[2].id);
+  await checkAlert(gateway, serverCheckout);
+  expect(await send(gateway, '{ notice(id: "welcome") { text } }')).toEqual({
+    notice: { text: 'We are live.' },
+  });
+}
+
+/** Checks that the counter in the page's alert rule keeps rising for the third database. */
+async function checkAlert(gateway: string, checkout: string): Promise<void> {
+  const [, metric] = /expr: .*rate\((\w+)/.exec(guide);
+  const { QUORATE_METRICS_TOKEN: token } = parseEnv(
+    fs.readFileSync(join(checkout, '.env.gateway'), 'utf8'),
+  );
+  const samples = new Set();
+  await eventually(async () => {
+    const response = await fetch(`${gateway}/metrics`, {
+      headers: { authorization: `Bearer ${token}` },
+    });
+    const lines = (await response.text()).split('\n');
+    samples.add(lines.filter((line) => line.startsWith(`${metric}{replica="r3"`)).join());
+    expect(samples.size).toBeGreaterThan(3);
+  }, waitMs);
+}
+
+/** Adds boards to the running application, and then runs the step's two commands. */
+async function undoDeletion({ gateway, ci, step }): Promise<void> {
+  const [setUp] = parseExamples(`
+\`\`\`sh
+cat >> schema.graphql <<EOF
+type Board @model @allow(to: [READ], when: "true") { id: ID! name: String! }
+type Task @model @index(name: "byBoard", fields: ["boardId"]) @allow(to: [READ], when: "true") {
+  id: ID!
+  boardId: ID!
+  board: Board @belongsTo(field: "boardId", onDelete: CASCADE)
+}
+EOF
+npx quorate push schema.graphql
+npx quorate put Board launch '{"name": "Launch"}'
+for task in book print; do npx quorate put Task $task '{"boardId": "launch"}'; done
+\`\`\``);
+  await ci.run(setUp);
+  const expectTasks = (nodes) =>
+    eventually(async () => {
+      const query = '{ tasks(orderBy: [{ id: ASC }]) { nodes { id board { name } } } }';
+      expect(await send(gateway, query)).toEqual({ tasks: { nodes } });
+    }, waitMs);
+  const tasks = ['book', 'print'].map((id) => ({ id, board: { name: 'Launch' } }));
+  await expectTasks(tasks);
+  const [deletion, revert] = parseExamples(step);
+  await ci.run(deletion);
+  await expectTasks([]);
+  await ci.run(revert);
+  await expectTasks(tasks);
 }
 
 async function signIn(tab, name: string): Promise<void> {
@@ -110,21 +167,23 @@ async function signIn(tab, name: string): Promise<void> {
   await tab.keyboard.press('Enter');
 }
 
+/** Returns the data, or the code of the first error. By default, it sends the request as a visitor. */
+async function send(gateway, query: string, headers = { authorization: 'Bearer app-visitor' }) {
+  const response = await fetch(`${gateway}/app/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers },
+    body: JSON.stringify({ query }),
+  });
+  const { data, errors } = await response.json();
+  return errors?.[0].extensions.code ?? data;
+}
+
 async function checkVisitorLimits(gateway: string): Promise<void> {
-  const send = async (query: string, headers = { authorization: 'Bearer app-visitor' }) => {
-    const response = await fetch(`${gateway}/app/graphql`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', ...headers },
-      body: JSON.stringify({ query }),
-    });
-    const { data, errors } = await response.json();
-    return errors?.[0].extensions.code ?? data;
-  };
   const list = '{ todos { nodes { title } } }';
   expect([
-    await send(list, {}),
-    await send(list),
-    await send('mutation { createNotice(input: { id: "spam", text: "Buy" }) { id } }'),
+    await send(gateway, list, {}),
+    await send(gateway, list),
+    await send(gateway, 'mutation { createNotice(input: { id: "spam", text: "Buy" }) { id } }'),
     (await fetch(`${gateway}/metrics`)).status,
   ]).toEqual(['UNAUTHENTICATED', { todos: { nodes: [] } }, 'FORBIDDEN', 401]);
 }
