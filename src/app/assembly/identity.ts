@@ -92,12 +92,15 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
 /** Repairs a replica from all the others. Returns true if all of its data was compared. */
 async function rebuild(
   { clock, log, repair, graceMs, identity }: IdentityDeps,
-  { id }: GuardedReplica,
+  replica: GuardedReplica,
   { statusAgeMs, cause }: ReplicaIdentity,
 ): Promise<boolean> {
+  const { id } = replica;
   const detectedAtMs = clock.nowMs() - statusAgeMs;
   const staleCopy = { replica: id, beforeMs: detectedAtMs - graceMs };
-  const options = { ...passOptions(id, identity), ...(cause === 'copy' ? { staleCopy } : {}) };
+  // The copy can also hold keys that have moved to other replicas since.
+  const ofCopy = cause === 'copy' && { staleCopy, bystanders: [replica] };
+  const options = { ...passOptions(id, identity), ...ofCopy };
   const summary = await rebuildKeyspaces(repair.antiEntropy, await repair.keyspaces(), options);
   const { errors, removed } = summary;
   if (removed > 0)

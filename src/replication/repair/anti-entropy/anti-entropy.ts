@@ -185,7 +185,7 @@ export class AntiEntropy {
     tokens: TokenRange,
     options: PassOptions & { tally: RepairTally },
   ): Promise<number | undefined> {
-    const { tally, replica } = options;
+    const { tally, replica, staleCopy } = options;
     const replicasToCompare = (partition: number): readonly Replica[] => {
       const excluded = options.skipJoiningReplicas ? keyspace.joiningReplicasOf(partition) : [];
       return keyspace.primariesOf(partition).filter((primary) => !excluded.includes(primary));
@@ -206,15 +206,14 @@ export class AntiEntropy {
     );
     const digests = await this.#fetchDigests(keyspace, tokens, { ...options, primaries });
     const callOptions = (): CallOptions => this.#callOptions(options);
+    const segment = { keyspace, tokens, tally, options: callOptions };
     // A non-voting replica's misplaced rows may have been deleted and purged since, so they must not be delivered.
     if (!options.forRepair)
       await this.#misplacedRows.addHints(digests, {
-        keyspace,
-        tokens,
-        tally,
-        options: callOptions,
+        ...segment,
         mustFindAll: (options.bystanders?.length ?? 0) > 0,
       });
+    else if (staleCopy) await this.#misplacedRows.dropPurged(digests, { ...segment, staleCopy });
     const differing: DifferingSlice[] = [];
     for (const [partition, replicas] of primaries) {
       const responses = replicas.flatMap((primary) => {
@@ -227,7 +226,7 @@ export class AntiEntropy {
       if (responses.length < replicas.length) tally.failed += 1;
       else tally.compared += maxRowCount(replicaDigests.values());
       if (responses.length < 2 || allEqual([...replicaDigests.values()])) continue;
-      if (options.staleCopy && responses.length < replicas.length) continue;
+      if (staleCopy && responses.length < replicas.length) continue;
       differing.push({ slice: partitionSlice(keyspace, partition, tokens), replicaDigests });
     }
     await this.#repairAll(keyspace, differing, options);

@@ -2,6 +2,9 @@ import type { BucketDigest, TokenRange } from '../../replica/buckets.ts';
 import type { CallOptions, Replica } from '../../replica/replica.ts';
 import type { Log } from '../../../base/runtime/log.ts';
 import { refIn, partitionSlice, type RepairKeyspace } from './repair-keyspace.ts';
+import { keysAtOnce } from '../../../base/runtime/heap.ts';
+import { resolveStaleCopy, type StaleCopy } from '../identity/stale-copy.ts';
+import { joinInto } from '../join-into.ts';
 import { untilDelivered } from '../hints/hint-settings.ts';
 import type { RepairTally } from './repair-summary.ts';
 
@@ -9,6 +12,16 @@ export interface MisplacedRowsDeps {
   readonly log: Log;
 }
 
+interface Segment {
+  readonly keyspace: RepairKeyspace;
+  readonly tokens: TokenRange;
+  readonly tally: RepairTally;
+  readonly options: () => CallOptions;
+}
+
+type Digests = ReadonlyMap<Replica, ReadonlyMap<number, BucketDigest>>;
+
+const pageKeys = keysAtOnce(256);
 /** Limit per replica, partition and segment. */
 const maxKeys = 500;
 
@@ -28,28 +41,38 @@ export class MisplacedRows {
   }
 
   async addHints(
-    digests: ReadonlyMap<Replica, ReadonlyMap<number, BucketDigest>>,
-    context: {
-      readonly keyspace: RepairKeyspace;
-      readonly tokens: TokenRange;
-      readonly tally: RepairTally;
-      readonly options: () => CallOptions;
+    digests: Digests,
+    context: Segment & {
       /** Makes it a failure that rows are left for a later pass. */
       readonly mustFindAll?: boolean;
     },
   ): Promise<void> {
     const { keyspace, tally } = context;
-    if (keyspace.isKeptByOldReplicas) return;
-    for (const [replica, buckets] of digests) {
-      const foreign = [...buckets].filter(
-        ([partition, { count }]) =>
-          count > 0 && !keyspace.primariesOf(partition).some(({ id }) => id === replica.id),
+    for (const { holder, partition } of foreignPartitions(keyspace, digests))
+      await this.#addHintsAt(holder, { ...context, partition }).catch((error: unknown) =>
+        tally.fail(holder.id, error, 1),
       );
-      for (const [partition] of foreign) {
-        const args = { ...context, partition };
-        await this.#addHintsAt(replica, args).catch((error: unknown) =>
-          tally.fail(replica.id, error, 1),
-        );
+  }
+
+  /**
+   * Removes the versions that are presumed purged from a restored replica's misplaced rows, as repair does for its own
+   * keys. A copy from before a move has such rows, and they are delivered once it votes again.
+   */
+  async dropPurged(digests: Digests, context: Segment & { staleCopy: StaleCopy }): Promise<void> {
+    const { keyspace, tokens, tally, options, staleCopy } = context;
+    for (const { holder, partition } of foreignPartitions(keyspace, digests)) {
+      if (holder.id !== staleCopy.replica) continue;
+      const { tokens: sliceTokens, ...scope } = partitionSlice(keyspace, partition, tokens);
+      const request = { ...scope, tokens: [sliceTokens], limit: pageKeys };
+      try {
+        for (let after: string | undefined; ;) {
+          const { keys, exhausted } = await holder.keyDigests({ ...request, after }, options());
+          await Promise.all(keys.map(({ key }) => dropPurgedFrom(holder, key, context)));
+          if (exhausted) break;
+          after = keys.at(-1)?.key;
+        }
+      } catch (error) {
+        tally.fail(holder.id, error, 1);
       }
     }
   }
@@ -98,4 +121,40 @@ export class MisplacedRows {
         `it holds at least ${maxKeys} rows that belong on other replicas; repeat the repair once its hints are delivered`,
       );
   }
+}
+
+/** Returns the partitions of which a replica holds rows although it is no primary. */
+function foreignPartitions(keyspace: RepairKeyspace, digests: Digests) {
+  if (keyspace.isKeptByOldReplicas) return [];
+  return [...digests].flatMap(([holder, buckets]) =>
+    [...buckets].flatMap(([partition, { count }]) =>
+      count > 0 && !keyspace.primariesOf(partition).some(({ id }) => id === holder.id)
+        ? [{ holder, partition }]
+        : [],
+    ),
+  );
+}
+
+async function dropPurgedFrom(
+  holder: Replica,
+  key: string,
+  { keyspace, tally, options, staleCopy }: Segment & { staleCopy: StaleCopy },
+): Promise<void> {
+  const { convergence } = keyspace;
+  const ref = refIn(keyspace, key);
+  const guess = await holder.read(ref, options());
+  const cells = new Map([[holder.id, guess.cell]]);
+  // Only an old version needs the primaries.
+  if (!resolveStaleCopy(cells, { staleCopy, convergence })) return;
+  const primaries = keyspace.primariesOf(keyspace.partitionOf(key));
+  await Promise.all(
+    primaries.map(async (one) => cells.set(one.id, (await one.read(ref, options())).cell)),
+  );
+  const resolution = resolveStaleCopy(cells, { staleCopy, convergence });
+  if (!resolution) return;
+  const cell = resolution.kind === 'join' ? resolution.cells.at(-1) : undefined;
+  if (cell) await joinInto(holder, { ref, cell, convergence, guess }, options());
+  else if (!(await holder.collect(ref, guess.digest, options())))
+    throw new Error('a row that belongs on other replicas changed during its removal');
+  tally.removed += 1;
 }

@@ -19,7 +19,8 @@ export interface StaleCopy {
 
 /**
  * - `purge`: remove the stale replica's cell.
- * - `join`: join `cells`. The presumed purged versions remain in the context, so the join drops them.
+ * - `join`: join `cells`. The presumed purged versions remain in the context, so the join drops them. The
+ *   stale replica's cell comes last.
  */
 export type StaleCopyResolution =
   | { readonly kind: 'purge' }
