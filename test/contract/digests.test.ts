@@ -267,7 +267,8 @@ describe.each([
       digest: expect.any(String),
       deadSinceMs: undefined,
     });
-    expect(b).toEqual({ ...a, storageName: 'b' });
+    expect(a).not.toHaveProperty('emptyForMs');
+    expect(b).toEqual({ ...a, storageName: 'b', emptyForMs: expect.any(Number) });
     expect(c!.digest).not.toBe(a!.digest);
     expect(d!.deadSinceMs).toBe(deletedAtMs(deleted));
     expect(e!.digest).toBeUndefined();

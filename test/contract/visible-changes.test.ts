@@ -85,6 +85,10 @@ async function collect(options) {
   expect(await replica.collect(ref(), digest, { ...inTime(), ...options })).toBe(true);
 }
 
+async function reapEmptyRow(isNeeded) {
+  await replica.reapEmptyRow(ref(), { promised: 3, minAgeMs: 0, isNeeded }, inTime());
+}
+
 const outcomes = new Map([['w', { fingerprint: 'f', applied: true, atUs: 1 }]]);
 const putWithRecord = () => swap((cell) => ({ ...versionAfter(cell), outcomes }));
 
@@ -178,6 +182,8 @@ async function withUnbuiltIndex() {
   await expect(scanNewIndex()).rejects.toBeInstanceOf(IndexNotReadyError);
 }
 
+const promise = () => replica.prepare(ref(), 3, inTime());
+
 const expired = () => put({ expiresAtMs: 1 });
 
 /** Every way in which a method writes `cells` or `index_entries`: [method, case, reason, setup, call]. */
@@ -201,6 +207,8 @@ const writes = [
   ['retire', 'a deletion', 'changes no value', remove, retire],
   ['collect', 'a tombstone', 'changes no value', remove, collect],
   ['collect', 'a handover', 'belongs to one epoch', put, () => collect({ isHandedOver: true })],
+  ['reapEmptyRow', 'a promise', 'changes no cell', promise, () => reapEmptyRow(false)],
+  ['reapEmptyRow', 'a needed promise', 'changes no cell', promise, () => reapEmptyRow(true)],
   ['trimRecords', 'an expired record', 'changes no version', putWithRecord, trimRecords],
   ['copyIn', 'a fill', 'belongs to one epoch', copyOut, copyIn],
   ['deleteKeyspace', 'a drop', 'ends a generation', put, dropKeyspace],
@@ -215,6 +223,7 @@ async function dropKeyspace() {
 const others =
   `ping close read readMany readDigests scan scanMany pageDigest pageDigests pollChanges history claimNumber raiseFence
   readIndexes readTerms countEntries countRows listIntents listDeadCells listTombstones bucketDigests keyDigests copyOut
+  listEmptyRows raisePromiseFloor
   sampleSizes summarizeKeyspaces claimRepair reportRepair putHint claimHints removeHints countHints hasHintFor expireHints openBarrier`.split(
     /\s+/,
   );
@@ -223,6 +232,8 @@ const others =
 const clauses = {
   'accept-statement.ts': ['swap'],
   'digest-statements.ts': ['fillTokens'],
+  // The last marks rows that are empty already, for `quorate migrate --finalize`.
+  'empty-row-statements.ts': ['reapEmptyRow', 'reapEmptyRow', 'migration'],
   'index-statements.ts': ['writeTerms', 'writeTerms', 'writeTerms'],
   'insert-statement.ts': ['swap', 'swap'],
   'retirement-statements.ts': ['retire'],

@@ -117,7 +117,13 @@ test(
     const advice = 'quorate migrate --finalize';
     await eventually(async () => expect(await run('status')).toContain(advice), waitMs);
     expect(await run('migrate', '--config', configFile)).not.toContain('locked out');
+    // The oldest gateways leave such rows, which repair finds only by their `gone_at`.
+    const promise = `insert into cells (tenant, keyspace, key, siblings, context, digest, promised, token)
+      values ('demo', 'carts', 'promised', '[]', '{}', 0, 4097, 1)`;
+    await cluster.query('replica-1', promise);
     expect(await run('migrate', '--config', configFile, '--finalize')).toContain('locked out');
+    const marked = `select gone_at::int from cells where key = 'promised'`;
+    expect(await cluster.query('replica-1', marked)).toEqual([{ gone_at: 0 }]);
     await eventually(async () => expect(await run('status')).not.toContain('converted'), waitMs);
     expect(await run('status')).toContain('replica-4: holds no data');
   },

@@ -4,6 +4,7 @@ import { digestOf } from '../../src/replication/causality/cell-codec.ts';
 import type { Cell } from '../../src/replication/causality/cell.ts';
 import type { Keyspace, KeyspaceSettings } from '../../src/data/metadata/keyspaces/keyspace.ts';
 import { joinInto } from '../../src/replication/repair/join-into.ts';
+import { markEmptyRows } from '../../src/replication/replica/postgres/mark-empty-rows.ts';
 import type { Replica } from '../../src/replication/replica/replica.ts';
 import { systemClock } from '../../src/base/runtime/clock.ts';
 import { startTestCluster, type TestCluster } from '../support/cluster.ts';
@@ -91,6 +92,29 @@ async function inTurns(keys: readonly string[], act: (key: string) => Promise<un
 async function settled(): Promise<void> {
   await eventually(async () => expect((await repair()).different).toBe(0), 30_000);
 }
+
+test('a key that consensus has touched leaves no row, also if the oldest gateways emptied it', async () => {
+  const at = (key: string) => ({ keyspace: keyspace.name, key });
+  await gateway.store.put(caller, { ...at('purged'), value: '1' }, { level: 'LINEARIZABLE' });
+  await remove('purged', 'LINEARIZABLE');
+  await gateway.store.compareAndSet(
+    caller,
+    { ...at('refused'), expect: { value: '0' }, value: '1' },
+    {},
+  );
+  const oldest = `insert into cells (tenant, keyspace, key, siblings, context, digest, promised, token)
+    values ('t', $1, 'oldest', '[]', '{}', 0, 4097, 1)`;
+  await cluster.query(ids[0]!, oldest, [keyspace.storageName]);
+  const rowsAfterRound = async () => {
+    await gateway.repair.loop.round();
+    return Promise.all(ids.map(rows));
+  };
+  await eventually(async () => expect(await rowsAfterRound()).toEqual([1, 0, 0]), 60_000);
+  await markEmptyRows(cluster.url(ids[0]!), 20_000);
+  await eventually(async () => expect(await rowsAfterRound()).toEqual([0, 0, 0]), 60_000);
+  await gateway.store.put(caller, { ...at('purged'), value: '2' }, { level: 'LINEARIZABLE' });
+  expect(await shown()).toEqual(['purged']);
+}, 150_000);
 
 describe('a tombstone', () => {
   test('is purged once all replicas hold it', async () => {

@@ -12,6 +12,7 @@ import { clocks } from './workloads/clocks.ts';
 import { cutting } from './workloads/cutting.ts';
 import { deletions } from './workloads/deletions.ts';
 import { linearizableDisks, quorumDisks, quorumStandbys } from './workloads/disks.ts';
+import { erasure, erasureLeader } from './workloads/erasure.ts';
 import { handoff, outages, sloppy, strays } from './workloads/handoff.ts';
 import { indexes } from './workloads/indexes/indexes.ts';
 import { linearizableAlone } from './workloads/alone.ts';
@@ -87,6 +88,8 @@ export const scenarios: readonly Scenario[] = [
   leaderCrowd,
   leaderDisks,
   leaderSwitched,
+  erasure,
+  erasureLeader,
   followers,
   strictContext,
   ownership,
@@ -131,6 +134,7 @@ export const scenarios: readonly Scenario[] = [
   ...[quorum, linearizable, leader, session, changes, range].map((scenario) => cutting(scenario)),
   moving(indexes, { slowness: 2 }),
   moving(trimmed, { slowness: 1 }),
+  moving(erasure, { slowness: 3 }),
   singleMoving,
   stallsMoving,
   regionsMoving,

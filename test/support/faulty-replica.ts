@@ -247,6 +247,12 @@ export class FaultyReplica implements Replica {
   collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
     return this.#act('collect', ref.key, options, () => this.inner.collect(ref, expected, options));
   }
+  listEmptyRows: Replica['listEmptyRows'] = (request, options) =>
+    this.#act('gone', undefined, options, () => this.inner.listEmptyRows(request, options));
+  raisePromiseFloor: Replica['raisePromiseFloor'] = (ballot, options) =>
+    this.#act('fence', undefined, options, () => this.inner.raisePromiseFloor(ballot));
+  reapEmptyRow: Replica['reapEmptyRow'] = (ref, verdict, options) =>
+    this.#act('collect', ref.key, options, () => this.inner.reapEmptyRow(ref, verdict, options));
   trimRecords: Replica['trimRecords'] = (ref, request, options) =>
     this.#act('trim', ref.key, options, () => this.inner.trimRecords(ref, request, options));
   listDeadCells(request: DeadCellRequest, options: CallOptions): Promise<readonly DeadCell[]> {

@@ -13,10 +13,14 @@ import { installCatalogs } from '../../data/service/unique/install-catalogs.ts';
 import { maxCreationAgeMs } from '../../data/service/write/generated-ids.ts';
 import { marksChosenVersions } from '../../data/service/write/route.ts';
 import { AntiEntropy } from '../../replication/repair/anti-entropy/anti-entropy.ts';
+import { EmptyRowReaper } from '../../replication/repair/anti-entropy/empty-row-reaper.ts';
 import { RecordTrimmer } from '../../replication/repair/anti-entropy/record-trimmer.ts';
 import type { RepairKeyspace } from '../../replication/repair/anti-entropy/repair-keyspace.ts';
 import { RepairLoop } from '../../replication/repair/anti-entropy/repair-loop.ts';
-import { TombstoneReaper } from '../../replication/repair/anti-entropy/tombstone-reaper.ts';
+import {
+  TombstoneReaper,
+  type ReaperDeps,
+} from '../../replication/repair/anti-entropy/tombstone-reaper.ts';
 import type { ScanDuty } from '../../replication/gossip/scan-duty.ts';
 import type { ReadRepair } from '../../replication/repair/read-repair.ts';
 import { Retirer } from '../../replication/repair/retirement/retirer.ts';
@@ -65,6 +69,7 @@ export interface RepairDeps {
 export interface AssembledRepair {
   readonly antiEntropy: AntiEntropy;
   readonly reaper: TombstoneReaper;
+  readonly emptyRows: EmptyRowReaper;
   readonly trimmer: RecordTrimmer;
   readonly loop: RepairLoop;
   readonly retirer: Retirer;
@@ -114,7 +119,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
   const antiEntropy = new AntiEntropy({ clock, log, metrics, keyspaces });
   const recordGuard = new RecordGuard(deps);
   const isHinted = (ref: CellRef) => hasHint(cluster, ref, deadlineIn(clock, hintCheckTimeoutMs));
-  const reaper = new TombstoneReaper({
+  const reaperDeps: ReaperDeps = {
     clock,
     metrics,
     graceMs: settings.tombstoneGraceMs,
@@ -125,7 +130,9 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     isNeeded: async (ref, cell) =>
       (await recordGuard.isNeeded(ref)) || (await deps.purgeGuard?.isNeeded(ref, cell)) === true,
     hasHint: isHinted,
-  });
+  };
+  const reaper = new TombstoneReaper(reaperDeps);
+  const emptyRows = new EmptyRowReaper(reaperDeps);
   const trimmer = new RecordTrimmer({
     clock,
     log,
@@ -144,6 +151,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
     members: () => cluster.members,
     antiEntropy,
     reaper,
+    emptyRows,
     trimmer,
     keyspaces: keyspacesOrMirrored,
     owner,
@@ -157,6 +165,7 @@ export function assembleRepair(deps: RepairDeps): AssembledRepair {
   return {
     antiEntropy,
     reaper,
+    emptyRows,
     trimmer,
     loop,
     retirer,

@@ -54,8 +54,8 @@ export function mayAdvance(
 }
 
 /**
- * Returns the effective promise of a readmitted replica. The replica has lost its earlier promises, none of which
- * exceeded `floor`.
+ * Returns a row's effective promise. Its replica may have forgotten earlier ones, by losing data or by deleting empty
+ * rows, but none of those exceeded `floor`.
  */
 export function withPromiseFloor(promised: number, floor: number): number {
   return Math.max(promised, floor);

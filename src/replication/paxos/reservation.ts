@@ -1,4 +1,4 @@
-import { nextBallot, proposerOf } from '../causality/ballot.ts';
+import { ballotTimeUs, nextBallot, proposerOf } from '../causality/ballot.ts';
 import { registerOf, type Cell, type Reservation } from '../causality/cell.ts';
 
 /**
@@ -20,6 +20,14 @@ export function reservationOf(cell: Cell): Reservation | undefined {
   return register?.reserves && register.reserves.ballot > register.dot.counter
     ? register.reserves
     : undefined;
+}
+
+/** The shortest grace period. A promise floor that follows the deletion of empty rows is at least this old. */
+const maxReservationAgeMs = 15 * 60_000;
+
+/** Reports whether a promise floor may have passed the reservation. A prepare then takes no longer than using it would. */
+export function isOutdated({ ballot }: Reservation, nowMs: number): boolean {
+  return ballotTimeUs(ballot) / 1_000 < nowMs - maxReservationAgeMs;
 }
 
 /** Reports whether a promise comes from a reservation rather than from a proposer. */

@@ -48,6 +48,8 @@ export interface KeyspaceSummary {
   readonly rows: number;
   /** The earliest time, in Unix ms, from which a cell holds only deleted or expired versions. */
   readonly deadSinceMs: number | undefined;
+  /** The age of the oldest empty row, if there is one. See `EmptyRowStore`. */
+  readonly emptyForMs?: number;
   /** Set if `recordsUpToUs` selects a cell. */
   readonly isTrimmable?: true;
 }

@@ -5,6 +5,7 @@ import type { CallOptions, CellRef } from './cell-ref.ts';
 import type { ChangePoller } from './change-poller.ts';
 import type { HintStore } from './hint-store.ts';
 import type { DigestSource, RepairLeaseStore, TombstoneStore } from './digest-source.ts';
+import type { EmptyRowStore } from './empty-row-store.ts';
 import type { IdentityStore, ReplicaIdentity } from './identity.ts';
 import type { CellTerms, IndexStore } from './index-store.ts';
 import type { IntentSource } from './intent-source.ts';
@@ -37,6 +38,7 @@ export interface Replica
     IntentSource,
     DigestSource,
     TombstoneStore,
+    EmptyRowStore,
     Retirement,
     RepairLeaseStore,
     RowCopy,

@@ -45,6 +45,7 @@ import { clockControls } from './clocks.ts';
 import { cuttingControls } from './cuts.ts';
 import { documentControls } from './documents.ts';
 import { livePageControls } from './live-pages.ts';
+import { erasureControls } from './erasure.ts';
 import { loneWriterControls } from './lone-writer.ts';
 import { movingControls } from './moves.ts';
 import {
@@ -504,6 +505,7 @@ export const controls: readonly Control[] = [
   ...attemptControls,
   ...sharedReadControls,
   ...lossControls,
+  ...erasureControls,
   ...cuttingControls,
   ...accessControls,
   ...indexControls,

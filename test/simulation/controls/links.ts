@@ -152,6 +152,10 @@ export class PassingLink implements Replica {
   collect(ref: CellRef, expected: bigint, options: CollectOptions): Promise<boolean> {
     return this.inner.collect(ref, expected, options);
   }
+  listEmptyRows: Replica['listEmptyRows'] = (...args) => this.inner.listEmptyRows(...args);
+  raisePromiseFloor: Replica['raisePromiseFloor'] = (...args) =>
+    this.inner.raisePromiseFloor(...args);
+  reapEmptyRow: Replica['reapEmptyRow'] = (...args) => this.inner.reapEmptyRow(...args);
   trimRecords: Replica['trimRecords'] = (...args) => this.inner.trimRecords(...args);
   claimRepair(claim: RepairClaim, options: CallOptions): Promise<number | undefined> {
     return this.inner.claimRepair(claim, options);

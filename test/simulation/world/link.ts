@@ -285,6 +285,21 @@ export class Link implements Replica {
       act,
     });
   }
+  listEmptyRows: Replica['listEmptyRows'] = (request, { deadlineMs }) =>
+    this.#plain('emptyRows', deadlineMs, (to, options) => to.listEmptyRows(request, options));
+  raisePromiseFloor: Replica['raisePromiseFloor'] = (ballot, { deadlineMs }) =>
+    this.#plain(`raiseFloor ${ballot}`, deadlineMs, async (to, options) => {
+      await to.raisePromiseFloor(ballot, options);
+      await this.#server.idle();
+    });
+  reapEmptyRow: Replica['reapEmptyRow'] = (ref, verdict, { deadlineMs }) => {
+    const act = async (to: Replica, options: CallOptions) => {
+      const isDeleted = await to.reapEmptyRow(ref, verdict, options);
+      countPath('deleted empty rows', Number(isDeleted));
+      return isDeleted;
+    };
+    return this.#send({ name: 'reap', key: ref.key, deadlineMs, writes: true, lane: 'hints', act });
+  };
   trimRecords: Replica['trimRecords'] = (ref, request, { deadlineMs }) => {
     const act = async (to: Replica, options: CallOptions) => {
       const isTrimmed = await to.trimRecords(ref, request, options);

@@ -26,6 +26,7 @@ import type {
 } from '../../../src/replication/replica/digest-source.ts';
 import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
 import type { RowSample, SampleRequest } from '../../../src/replication/replica/size-sampler.ts';
+import { emptyForMs } from './memory-empty-rows.ts';
 import type { MemoryRow } from './memory-rows.ts';
 
 /** Implements `DigestSource.bucketDigests`. */
@@ -91,6 +92,7 @@ export function sampleRows(
 export function summarizeRows(
   rows: Iterable<MemoryRow>,
   { after, limit, maxRows, recordsUpToUs }: SummaryRequest,
+  nowMs: number,
 ): readonly KeyspaceSummary[] {
   const nameOf = ({ tenant, storageName }: Omit<CellRef, 'key'>) => `${tenant}\0${storageName}`;
   return [...Map.groupBy(rows, ({ ref }) => nameOf(ref))]
@@ -107,7 +109,9 @@ export function summarizeRows(
       const due = held.some((row) => isTrimmable(row, recordsUpToUs)) && {
         isTrimmable: true as const,
       };
-      return { tenant, storageName, digest, rows: present.length, deadSinceMs, ...due };
+      const oldest = held.reduce((max, row) => Math.max(max, emptyForMs(row, nowMs)), -Infinity);
+      const empty = oldest > -Infinity && { emptyForMs: oldest };
+      return { tenant, storageName, digest, rows: present.length, deadSinceMs, ...due, ...empty };
     });
 }
 
@@ -134,14 +138,22 @@ export function purgeRow(
   rows: Map<string, MemoryRow>,
   ref: CellRef,
   expected: bigint,
-  { isHandedOver }: CollectOptions,
+  { isHandedOver, nowMs }: CollectOptions & { nowMs: number },
 ): boolean {
   const row = rows.get(refName(ref));
   if (!row || digestOf(row.cell) !== expected) return false;
   const promised = Math.max(row.promised, ballotOf(row.cell));
   const emptied = (row.emptied ?? 0) + (isHandedOver ? 1 : 0);
   if (promised === 0 && emptied === 0) rows.delete(refName(ref));
-  else rows.set(refName(ref), { ref, cell: emptyCell, stamp: '', promised, emptied });
+  else
+    rows.set(refName(ref), {
+      ref,
+      cell: emptyCell,
+      stamp: '',
+      promised,
+      emptied,
+      emptySinceMs: nowMs,
+    });
   return true;
 }
 

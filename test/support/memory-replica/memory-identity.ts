@@ -109,6 +109,10 @@ export class MemoryIdentity implements IdentityStore {
     this.#state.epoch = Math.max(this.#state.epoch, epoch);
   }
 
+  raisePromiseFloor(ballot: number): void {
+    this.#state.promiseFloor = Math.max(this.#state.promiseFloor, ballot);
+  }
+
   /** Returns a copy of the on-disk state. */
   save(): IdentityState {
     const { observations, numbers } = this.#state;

@@ -38,6 +38,7 @@ import {
   summarizeRows,
   sampleRows,
 } from './memory-digests.ts';
+import { findEmptyRows, reapEmptyRow } from './memory-empty-rows.ts';
 import { MemoryIdentity } from './memory-identity.ts';
 import { isLockChange } from '../../../src/replication/transactions/lock-changes.ts';
 import { findIntents } from './memory-intents.ts';
@@ -224,7 +225,7 @@ export class MemoryReplica implements Replica {
         promised: false,
         stored: stored({ ...row, promised: withPromiseFloor(row.promised, promiseFloor) }),
       };
-    const raised = { ...row, promised: ballot };
+    const raised = { emptySinceMs: this.#options.clock.nowMs(), ...row, promised: ballot };
     this.#rows.set(refName(ref), raised);
     this.identityStore.recordCommit();
     return { promised: true, stored: stored(raised) };
@@ -331,7 +332,7 @@ export class MemoryReplica implements Replica {
     return 0;
   }
   async summarizeKeyspaces(...[request]: Parameters<Replica['summarizeKeyspaces']>) {
-    return summarizeRows(this.#rows.values(), request);
+    return summarizeRows(this.#rows.values(), request, this.#options.clock.nowMs());
   }
 
   async listTombstones(request: TombstoneRequest): Promise<readonly Tombstone[]> {
@@ -342,7 +343,24 @@ export class MemoryReplica implements Replica {
     if (this.barriers.isHeld) await this.barriers.lifted();
     this.#assertNotFenced(ref);
     this.#assertBeforeDeadline(options);
-    return purgeRow(this.#rows, ref, expected, options);
+    return purgeRow(this.#rows, ref, expected, { ...options, nowMs: this.#options.clock.nowMs() });
+  }
+
+  async listEmptyRows(...[request]: Parameters<Replica['listEmptyRows']>) {
+    return findEmptyRows(this.#rows.values(), request, this.#options.clock.nowMs());
+  }
+  async raisePromiseFloor(ballot: number): Promise<void> {
+    this.identityStore.raisePromiseFloor(ballot);
+  }
+  async reapEmptyRow(...[ref, verdict, options]: Parameters<Replica['reapEmptyRow']>) {
+    if (this.barriers.isHeld) await this.barriers.lifted();
+    this.#assertNotFenced(ref);
+    this.#assertBeforeDeadline(options);
+    const nowMs = this.#options.clock.nowMs();
+    return reapEmptyRow(this.#rows, ref, verdict, {
+      nowMs,
+      isBelowFloor: this.isBelowFloor(verdict.promised),
+    });
   }
 
   async trimRecords(...[ref, { expected, next }, options]: Parameters<Replica['trimRecords']>) {
@@ -459,6 +477,11 @@ export class MemoryReplica implements Replica {
   /** A simulator control can override this, like `mayAccept`. */
   protected isIndexReady({ ready }: IndexState, index: string): boolean {
     return ready.includes(index);
+  }
+
+  /** A simulator control can override this, like `mayAccept`. */
+  protected isBelowFloor(promised: number): boolean {
+    return promised < this.identityStore.promiseFloor;
   }
 
   #page(request: ScanRequest): ScanPage {

@@ -32,6 +32,8 @@ export interface MemoryRow {
   readonly stamp: string;
   readonly promised: number;
   readonly emptied?: number;
+  /** When the row was created without a cell, or last emptied or renewed. */
+  readonly emptySinceMs?: number;
   /** True if scans skip the row. See `Retirement`. */
   readonly isRetired?: boolean;
   /** True if the cell was retired before a lock listed it again, so its expiry is already in the log. */

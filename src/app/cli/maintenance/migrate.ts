@@ -1,4 +1,5 @@
 import { configWarnings } from '../../../base/config/warnings.ts';
+import { markEmptyRows } from '../../../replication/replica/postgres/mark-empty-rows.ts';
 import { migrate } from '../../../replication/replica/postgres/migrate.ts';
 import { createLog, type Log } from '../../../base/runtime/log.ts';
 import { type Flags, integerFlag } from '../args.ts';
@@ -52,6 +53,7 @@ async function finalizeUpgrade(
     ctx.print(
       'Gateways of earlier releases are locked out. The others convert the indexes in the background.\n',
     );
+    await Promise.all(databases.replicas.map(({ url }) => markEmptyRows(url, timeoutMs)));
   } finally {
     await assembled.close();
   }

@@ -3,6 +3,7 @@ import { digestOf } from '../../causality/cell-codec.ts';
 import type { Step } from '../../paxos/proposal.ts';
 import {
   holdsReservation,
+  isOutdated,
   latestLeaderTerm,
   reservationOf,
   reserve,
@@ -107,7 +108,7 @@ async function readAndPropose(deps: RunDeps, run: Run, number: number): Promise<
   return step.kind === 'answer' ? respond(step) : acceptViaLeader(deps, run, reserved, step);
 }
 
-/** Returns undefined unless the cell has a reservation for the current leader and that leader is UP. */
+/** Returns undefined unless the cell has a recent reservation for the current leader and that leader is UP. */
 function reservedBallotAfter(
   { ballots, clock }: RunDeps,
   run: Run,
@@ -117,6 +118,7 @@ function reservedBallotAfter(
   const leaderTerm = adoptLeaderTerm(run, stored.cell);
   const leader = run.key.lead?.leader;
   if (!reservation || reservation.leader !== leaderTerm?.leader) return undefined;
+  if (isOutdated(reservation, clock.nowMs())) return undefined;
   if (leader?.replica.incarnation !== leaderTerm.leader || leader.replica.state !== 'UP')
     return undefined;
   const ballot = ballots.reserved(run.key.ref, reservation, number);

@@ -8,11 +8,13 @@ import type { Metrics } from '../../../base/runtime/metrics.ts';
 import type { Random } from '../../../base/runtime/random.ts';
 import { inSlice } from '../../../base/runtime/time-slices.ts';
 import type { AntiEntropy, PassOptions } from './anti-entropy.ts';
+import type { EmptyRowReaper } from './empty-row-reaper.ts';
 import type { RecordTrimmer } from './record-trimmer.ts';
 import { stepCount, type RepairKeyspace } from './repair-keyspace.ts';
 import {
   agreedSummary,
   bystandersWithRows,
+  mayHoldEmptyRows,
   mayHoldRows,
   takeSurvey,
   type Survey,
@@ -27,6 +29,7 @@ export interface RepairLoopDeps {
   readonly members: () => readonly GuardedReplica[];
   readonly antiEntropy: AntiEntropy;
   readonly reaper: TombstoneReaper;
+  readonly emptyRows: EmptyRowReaper;
   readonly trimmer: RecordTrimmer;
   readonly keyspaces: () => Promise<readonly RepairKeyspace[]>;
   readonly owner: string;
@@ -48,8 +51,8 @@ const maxTrimMs = 600_000;
 
 /**
  * Runs anti-entropy in the background. In each interval, one gateway starts a round: a survey, and a pass over every
- * keyspace that the survey does not settle. A pass also trims expired idempotency records. Old tombstones are purged
- * after a complete pass without errors.
+ * keyspace that the survey does not settle. A pass also trims expired idempotency records. Old tombstones and empty
+ * rows are removed after a complete pass without errors.
  *
  * Rounds that outlast the interval overlap, on different gateways. A lease then assigns each keyspace to one of them,
  * and lets a later round resume an interrupted pass.
@@ -149,11 +152,15 @@ export class RepairLoop {
   }
 
   async #repairIfDue(listed: RepairKeyspace, survey: Survey, upToUs: number): Promise<void> {
-    const { clock, owner, everyMs, antiEntropy, reaper, trimmer, members } = this.#deps;
+    const { clock, owner, everyMs, antiEntropy, reaper, emptyRows, trimmer, members } = this.#deps;
     // A move of any keyspace fences the epoch in which the round began.
     const keyspace = listed.latest?.() ?? listed;
     const bystanders = await inSlice(clock, () => bystandersWithRows(survey, keyspace));
-    if (bystanders.length === 0 && this.#isSettled(survey, keyspace)) return;
+    const { minAgeMs } = emptyRows;
+    const holders = members().filter(
+      ({ id, votes }) => votes && mayHoldEmptyRows(survey, keyspace, { id, minAgeMs }),
+    );
+    if (bystanders.length + holders.length === 0 && this.#isSettled(survey, keyspace)) return;
     const steps = stepCount(keyspace);
     const leaseMs = Math.min(maxLeaseMs, Math.max(minLeaseMs, everyMs));
     const row = { tenant: keyspace.tenant, storageName: keyspace.storageName };
@@ -186,6 +193,10 @@ export class RepairLoop {
       },
     });
     const isComplete = reached === steps && from === 0 && searched.length === suspects.length;
-    if (isComplete && summary.failed === 0) await reaper.reap(keyspace);
+    if (!isComplete || summary.failed > 0) return;
+    await reaper.reap(keyspace);
+    const proceed = (workedMs: number) => this.#pause(workedMs);
+    for (const holder of holders)
+      if (!this.#stopped) await emptyRows.reap({ keyspace, holder, proceed });
   }
 }

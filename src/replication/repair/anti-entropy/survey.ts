@@ -73,6 +73,18 @@ export function mayHoldRows(survey: Survey, keyspace: RepairKeyspace, { id }: Re
   return !report || (report.get(nameOf(keyspace)) ?? empty).digest !== '';
 }
 
+/** Returns false only if the survey shows that the replica has no row of the keyspace that has been empty this long. */
+export function mayHoldEmptyRows(
+  survey: Survey,
+  keyspace: RepairKeyspace,
+  { id, minAgeMs }: { id: string; minAgeMs: number },
+): boolean {
+  const report = survey.get(id);
+  const summary = report?.get(nameOf(keyspace));
+  if (!summary) return !report;
+  return summary.digest === undefined || (summary.emptyForMs ?? -Infinity) >= minAgeMs;
+}
+
 function primariesByPartition(keyspace: RepairKeyspace): readonly (readonly Replica[])[] {
   return Array.from({ length: keyspace.partitions }, (_, at) => keyspace.primariesOf(at));
 }

@@ -47,6 +47,12 @@ export abstract class MaintenanceCalls {
     this.guard('collect', () => this.inner.collect(ref, expected, options));
   trimRecords: Replica['trimRecords'] = (ref, request, options) =>
     this.guard('trim_records', () => this.inner.trimRecords(ref, request, options));
+  listEmptyRows: Replica['listEmptyRows'] = (request, options) =>
+    this.guard('empty_rows', () => this.inner.listEmptyRows(request, options));
+  raisePromiseFloor: Replica['raisePromiseFloor'] = (ballot, options) =>
+    this.guard('raise_floor', () => this.inner.raisePromiseFloor(ballot, options));
+  reapEmptyRow: Replica['reapEmptyRow'] = (ref, verdict, options) =>
+    this.guard('reap_empty_row', () => this.inner.reapEmptyRow(ref, verdict, options));
   listDeadCells: Replica['listDeadCells'] = (request, options) =>
     this.guardVote('ended_cells', options, () => this.inner.listDeadCells(request, options));
   retire: Replica['retire'] = (dead, options) =>

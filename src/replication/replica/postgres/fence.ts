@@ -2,6 +2,7 @@ import type { Clock } from '../../../base/runtime/clock.ts';
 import { ReplicaError } from '../replica.ts';
 import { missingIdentityError } from './calls/cell-calls.ts';
 import type { PostgresIdentity } from './postgres-identity.ts';
+import { raisePromiseFloor } from './statements/empty-row-statements.ts';
 import {
   excludeLegacy,
   raiseEpoch,
@@ -29,8 +30,14 @@ export async function raiseFence(epoch: number, options: FenceOptions): Promise<
     throw legacyGatewayError();
 }
 
+/** Implements `EmptyRowStore.raisePromiseFloor`. */
+export async function raiseFloor(ballot: number, options: FenceOptions): Promise<void> {
+  await run(raisePromiseFloor, [ballot], options);
+  await waitForEarlierWriters(options);
+}
+
 /**
- * Waits for every transaction that is writing now. Call it after a new epoch or index catalog has been committed: a
+ * Waits for every transaction that is writing now. Call it after a new epoch, floor or index catalog has been committed: a
  * statement that checked the old one may wait for a row lock and commit much later.
  *
  * It polls on the identity connection, so it blocks neither reads nor writes.

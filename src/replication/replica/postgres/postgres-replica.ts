@@ -45,7 +45,8 @@ import { createPreparer } from './calls/prepare-calls.ts';
 import { onlyReply, readDigests, readInFull } from './calls/read-calls.ts';
 import type { Hint, HintClaim, HintRemoval, NewHint } from '../hint-store.ts';
 import { deleteKeyspace } from './delete-keyspace.ts';
-import { raiseFence, waitForEarlierWriters } from './fence.ts';
+import { emptyRowsKind, reapEmptyRowKind } from './calls/empty-row-calls.ts';
+import { raiseFence, raiseFloor, waitForEarlierWriters } from './fence.ts';
 import { copyInKind, copyOutKind } from './calls/row-copy-calls.ts';
 import { connect, type Connection } from './connection/connection.ts';
 import { hintKinds } from './calls/hint-calls.ts';
@@ -94,6 +95,7 @@ export class PostgresReplica implements Replica {
   readonly #hintKinds: ReturnType<typeof hintKinds>;
   readonly #clock: Clock;
   readonly #collectKind: ReturnType<typeof digestCalls.collectKind>;
+  readonly #reapKind: ReturnType<typeof reapEmptyRowKind>;
   readonly #trimKind: ReturnType<typeof digestCalls.trimKind>;
   readonly #retireKind: ReturnType<typeof retireKind>;
   readonly identityStore: PostgresIdentity;
@@ -124,6 +126,7 @@ export class PostgresReplica implements Replica {
     this.#hintKinds = hintKinds(options.clock);
     this.#clock = options.clock;
     this.#collectKind = digestCalls.collectKind(options.clock);
+    this.#reapKind = reapEmptyRowKind(options.clock);
     this.#trimKind = digestCalls.trimKind(options.clock);
     this.#retireKind = retireKind(options.clock);
     this.shared = new SharedConnections({ clock: options.clock, isDistant: options.isRemote });
@@ -303,6 +306,15 @@ export class PostgresReplica implements Replica {
 
   trimRecords: Replica['trimRecords'] = (ref, request, { deadlineMs }) =>
     this.#writes.call(this.#trimKind, { ...request, ref, deadlineMs }, deadlineMs);
+
+  listEmptyRows: Replica['listEmptyRows'] = (request, { deadlineMs }) =>
+    this.#reads.call(emptyRowsKind(request), undefined, deadlineMs);
+
+  raisePromiseFloor: Replica['raisePromiseFloor'] = (ballot, options) =>
+    raiseFloor(ballot, this.#fenceOptions(options));
+
+  reapEmptyRow: Replica['reapEmptyRow'] = (ref, verdict, { deadlineMs }) =>
+    this.#writes.call(this.#reapKind, { ...verdict, ref, deadlineMs }, deadlineMs);
 
   listDeadCells: Replica['listDeadCells'] = (request, { deadlineMs }) =>
     this.#reads.call(deadCellsKind(request), undefined, deadlineMs);

@@ -100,13 +100,14 @@ export function summariesKind(
     statement: summarizeKeyspaces,
     values: [after?.tenant ?? '', after?.storageName ?? '', limit, maxRows, recordsUpToUs],
     reply: (rows) =>
-      rows.map(([tenant, storageName, digest, count, deadSince, isTrimmable]) => ({
+      rows.map(([tenant, storageName, digest, count, deadSince, isTrimmable, emptyFor]) => ({
         tenant: tenant as string,
         storageName: storageName as string,
         digest: (digest as string | null) ?? undefined,
         rows: count as number,
         deadSinceMs: deadSince === null ? undefined : Number(deadSince),
         ...(isTrimmable === true && { isTrimmable }),
+        ...(emptyFor !== null && { emptyForMs: Number(emptyFor) }),
       })),
   });
 }

@@ -1,6 +1,7 @@
 import { leafFactors, fullRing, type Bucketing } from '../../buckets.ts';
 import type { BucketRequest, DigestScope, KeyRequest } from '../../digest-source.ts';
 import { keyColumns, batchInput, matchesCall } from './batch-input.ts';
+import { ageMsOf } from './empty-row-statements.ts';
 import type { Statement } from './statements.ts';
 
 /** These statements must match `leafOf` and `bucketOf` in replication/replica/buckets.ts. The contract tests compare them. */
@@ -174,9 +175,10 @@ export const summarizeKeyspaces: Statement = {
     select h.tenant, h.keyspace, s.* from held h cross join lateral (
       select case when count(*) <= $4::int and count(*) = count(token) then coalesce(encode(sha256(convert_to(
           string_agg(digest || ' ' || length(key) || ' ' || key, '') filter (where digest <> 0), 'UTF8')), 'hex'), '') end,
-        (count(*) filter (where digest <> 0))::int, min(gone_at) filter (where gone_at > 0), bool_or(is_due)
+        (count(*) filter (where digest <> 0))::int, min(gone_at) filter (where gone_at > 0), bool_or(is_due),
+        ${ageMsOf('min(updated_at) filter (where gone_at = 0)')}
       from (
-        select c.key, c.digest, c.token, c.gone_at, ${hasRecordUpTo(5)} as is_due
+        select c.key, c.digest, c.token, c.gone_at, c.updated_at, ${hasRecordUpTo(5)} as is_due
         from cells c where c.tenant = h.tenant and c.keyspace = h.keyspace
         order by c.tenant, c.keyspace, c.key limit $4::int + 1
       ) as page

@@ -18,6 +18,7 @@ export function listTombstones(hasCursor: boolean): Statement {
 /**
  * Purges cells that still have the expected digest. A row with a promise or a consensus value is emptied instead of
  * deleted, so that it keeps rejecting older ballots. So is a row that was handed over, to keep its `emptied` count.
+ * `reapEmptyRows` deletes them later.
  */
 export const collectCells: Statement = {
   name: 'quorate_collect',
