@@ -66,6 +66,7 @@ async function start(extensions?: object) {
   }
   const untilAuthenticating = () => until(() => authenticating === 1);
   return {
+    admission: edge.admission,
     ...{ edge, clock, queue, budget, calls, congest, untilAuthenticating },
     ...{ release: released.resolve, authenticate: authenticated.resolve },
   };
@@ -120,6 +121,35 @@ describe.each([
     expect(calls.get('patient').waitedMs).toBe(1_600);
     expect([calls.has('expires'), calls.has('late')]).toEqual([false, false]);
     await until(() => budget.operations === 0 && budget.bytes === 0);
+  });
+
+  test('after many refusals, the next ones are delayed, but not past their timeout', async () => {
+    const { edge, clock, queue, budget, admission, congest, release } = await start(extensions);
+    await congest();
+    await submit(edge, get('patient', ', timeoutMs: 20000'));
+    await until(() => queue.waiting === 1);
+    clock.pass(1_600);
+    admission.of('busy').queue.promptRefusals.take(Infinity);
+    const errors = [];
+    // Over HTTP, the second is refused before its body is read.
+    for (const count of [1, 2]) {
+      void (await submit(edge, get('late'))).error.then((error) => errors.push(error));
+      await until(() => queue.refused === count);
+    }
+    await fetch(`${edge.origin}/healthz`); // a round trip, in which a refusal would arrive
+    expect(errors).toEqual([]);
+    clock.pass(2_000);
+    await until(() => errors.length === 2);
+    expect(errors).toEqual([overloaded, overloaded]);
+    release();
+    await until(() => budget.operations === 0 && budget.bytes === 0);
+  });
+
+  test('a large request makes the operations of its tenant take more of the window', async () => {
+    const { edge, calls, admission } = await start(extensions);
+    await submit(edge, `${get('k')} # ${'x'.repeat(60_000)}`);
+    await until(() => calls.has('k'));
+    expect(admission.of('busy').queue.places).toBeGreaterThan(1);
   });
 
   test('when its client has gone, a query stops and a mutation runs to its end', async () => {

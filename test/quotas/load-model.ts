@@ -11,6 +11,8 @@ export interface Work {
   readonly latencyMs: number;
   /** Time at the replicas, which serve one call at a time. */
   readonly replicaMs?: number;
+  /** The size of its values, which the gateway learns after a round trip. */
+  readonly bytes?: number;
 }
 
 /** One tenant's load: Poisson arrivals at `perSecond`, `clients` in a closed loop, or a `burst`. */
@@ -19,6 +21,10 @@ export interface Load {
   readonly perSecond?: number;
   readonly clients?: number;
   readonly burst?: number;
+  /** With `perSecond`: an arrival is not sent while all of these connections are busy. */
+  readonly connections?: number;
+  /** The time at which the burst starts. */
+  readonly startMs?: number;
   readonly timeoutMs?: number;
   readonly weight?: number;
   /** Loads with the same name belong to one tenant. */
@@ -32,12 +38,17 @@ export interface Scenario {
   readonly stallMs?: number;
   /** Other processes take the CPU for 15 ms in every 20. */
   readonly isMachineBusy?: boolean;
+  /** The CPU time to receive a request and to respond, and to parse it. */
+  readonly overhead?: { readonly httpMs: number; readonly parseMs: number };
+  /** Turns off one mechanism, as a control. */
+  readonly without?: 'delayed refusals' | 'sizes';
 }
 
 export interface Result {
   readonly outcome: 'done' | 'refused' | 'expired';
   readonly sentMs: number;
   readonly elapsedMs: number;
+  readonly wasParsed: boolean;
 }
 
 export const runMs = 8_000;
@@ -68,13 +79,17 @@ class EventLoop {
       if (!task.run) continue;
       this.nowMs = Math.max(this.nowMs, task.atMs);
       task.run();
-      await Promise.resolve();
+      // The longest chain is that of a delayed refusal.
+      for (let link = 0; link < 4; link += 1) await Promise.resolve();
     }
   }
 }
 
 /** Runs the real queue in a model of a gateway. Returns each load's results, and when the last response was sent. */
-export async function simulate({ loads, targetDelayMs, stallMs = 0, isMachineBusy }: Scenario) {
+export async function simulate(scenario: Scenario) {
+  const { loads, targetDelayMs, stallMs = 0, isMachineBusy, without } = scenario;
+  const { httpMs = 0, parseMs = 0 } = scenario.overhead ?? {};
+  const maxDelayed = without === 'delayed refusals' ? 0 : Infinity;
   const loop = new EventLoop();
   const random = seededRandom(runSeed);
   const backlog = new ReplicaBacklog();
@@ -101,26 +116,48 @@ export async function simulate({ loads, targetDelayMs, stallMs = 0, isMachineBus
     const tenant = tenants.get(name) ?? { quota: { weight }, queue: new TenantQueue() };
     tenants.set(name, tenant);
     const own: Result[] = [];
+    let busy = 0;
+    const run = (done: () => void): void => {
+      const { bytes, latencyMs, steps } = work;
+      if (!bytes) return execute(work, steps, done);
+      loop.after(latencyMs, () => {
+        if (without !== 'sizes') queue.addLargeValues(tenant, bytes);
+        execute(work, steps, done);
+      });
+    };
     const send = (sentMs: number) =>
       loop.at(sentMs, () => {
+        if (busy >= (load.connections ?? Infinity)) return;
+        busy += 1;
+        loop.nowMs += httpMs;
+        const operation = { arrivedMs: loop.nowMs, timeoutMs };
+        const wasParsed = !queue.refusesUnread(tenant);
+        if (wasParsed) loop.nowMs += parseMs;
         const respond = (outcome: Result['outcome']): void => {
-          own.push({ outcome, sentMs, elapsedMs: loop.nowMs - sentMs });
+          own.push({ outcome, sentMs, elapsedMs: loop.nowMs - sentMs, wasParsed });
           endMs = loop.nowMs;
+          // An earlier arrival that is still to be read has found no free connection.
+          loop.endOfTick(() => (busy -= 1));
           if (clients > 0 && loop.nowMs < runMs) send(loop.nowMs + 1);
         };
         const start = (): void =>
-          execute(work, work.steps, () => {
+          run(() => {
             queue.finish(tenant);
             respond('done');
           });
-        if (queue.refusesUnread(tenant) || queue.refuses(tenant, timeoutMs))
-          return respond('refused');
+        const refuse = (outcome: Result['outcome']): void => {
+          const delay = queue.refusals.delay(tenant.queue, operation, maxDelayed);
+          if (delay) void delay.then(() => respond(outcome));
+          else respond(outcome);
+        };
+        if (!wasParsed || queue.refuses(tenant, timeoutMs)) return refuse('refused');
         if (queue.tryStart(tenant)) return start();
         void queue
-          .wait(tenant, { arrivedMs: loop.nowMs, timeoutMs })
-          .then((turn) => (turn === 'started' ? start() : respond('expired')));
+          .wait(tenant, operation)
+          .then((turn) => (turn === 'started' ? start() : refuse('expired')));
       });
-    for (let nth = 0; nth < clients + burst; nth += 1) send(random.next() * 500);
+    for (let nth = 0; nth < clients + burst; nth += 1)
+      send((load.startMs ?? 0) + random.next() * (load.startMs ? 50 : 500));
     const gapMs = (): number => (-Math.log(1 - random.next()) * 1_000) / (perSecond ?? 0);
     for (let atMs = gapMs(); atMs < runMs; atMs += gapMs()) send(atMs);
     return own;

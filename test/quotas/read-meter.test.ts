@@ -1,5 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { defaultBudgetLimits, GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
+import { StoreError } from '../../src/base/errors.ts';
+import { Admission } from '../../src/security/quotas/admission.ts';
+import { WorkQueue } from '../../src/security/quotas/work-queue.ts';
+import { ManualClock } from '../support/manual-clock.ts';
 import { lacksRoom } from '../../src/data/service/footprint.ts';
 import { redactError } from '../../src/security/access/redact.ts';
 import { withReadMeter } from '../../src/security/quotas/metered-reads.ts';
@@ -7,6 +11,9 @@ import { discardReads, readMeterOf } from '../../src/replication/replica/read-me
 
 /** A request may keep 3 MB, and its tenant may hold 7 MB. */
 const megabyte = 1_000_000;
+
+const admissionWith = (budget, clock = new ManualClock()) =>
+  new Admission({ clock, budget, quotaOf: () => undefined });
 
 test.each([
   ['different cells', ['a', 'b', 'c', 'd'], 'LIMIT_EXCEEDED'],
@@ -16,7 +23,7 @@ test.each([
   ['more copies than the gateway has room for', Array(9).fill('a'), 'OVERLOADED'],
 ])('only what a request keeps counts toward its limit: %s', async (_, responses, code) => {
   const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
-  const admission = { budget, holderOf: () => ({ heldBytes: 0, spareBytes: 0 }) };
+  const admission = admissionWith(budget);
   const call = { caller: { tenant: 't' }, options: {} };
   await withReadMeter(admission, call, async () => {
     const meter = readMeterOf('t');
@@ -37,7 +44,7 @@ test.each([
   ['one key of half the limit', 1, 1.5 * megabyte, undefined],
 ])('a request that changes %s pays for rewriting them', async (_, keys, bytes, code) => {
   const budget = new GatewayBudget({ ...defaultBudgetLimits, bytes: megabyte });
-  const admission = { budget, holderOf: () => ({ heldBytes: 0, spareBytes: 0 }) };
+  const admission = admissionWith(budget);
   await withReadMeter(admission, { caller: { tenant: 't' }, options: {} }, async () => {
     const meter = readMeterOf('t');
     for (let round = 0; round < 2; round++)
@@ -55,7 +62,7 @@ async function metered(request, isHeapFull?) {
     undefined,
     isHeapFull,
   );
-  const admission = { budget, holderOf: () => ({ heldBytes: 0, spareBytes: 0 }) };
+  const admission = admissionWith(budget);
   const call = { caller: { tenant: 't' }, options: {} };
   const result = await withReadMeter(admission, call, async () =>
     request(readMeterOf('t'), budget),
@@ -129,8 +136,10 @@ function operationOf(payer, othersBytes = 0) {
     holder,
     response: budget.createResponseMeter(reservation),
     read: (request) =>
-      withReadMeter({ budget, holderOf: () => holder }, call, async () =>
-        request(readMeterOf('t')),
+      withReadMeter(
+        Object.assign(admissionWith(budget), { holderOf: () => holder }),
+        call,
+        async () => request(readMeterOf('t')),
       ),
   };
 }
@@ -189,3 +198,26 @@ describe.each(Object.keys(holders))('an operation of a %s', (payer) => {
     expect(budget.bytes).toBe(othersBytes);
   });
 });
+
+test.each([
+  ['READ_TIMEOUT', megabyte, 1_000, 'OVERLOADED'],
+  ['READ_TIMEOUT', megabyte, 0, 'READ_TIMEOUT'],
+  ['READ_TIMEOUT', 1_000, 1_000, 'READ_TIMEOUT'],
+  ['WRITE_UNCERTAIN', megabyte, 1_000, 'WRITE_UNCERTAIN'],
+])(
+  '%s with %i bytes and a queueing delay of %i ms is reported as %s',
+  async (code, bytes, delayMs, reported) => {
+    const clock = new ManualClock();
+    const queue = new WorkQueue({ clock, replicaDelayMs: () => delayMs });
+    const admission = admissionWith(new GatewayBudget(undefined, queue), clock);
+    const account = admission.of('t');
+    for (let nth = 0; nth < 40; nth += 1) queue.tryStart(account);
+    clock.pass(400);
+    const request = withReadMeter(admission, { caller: { tenant: 't' } }, async () => {
+      readMeterOf('t').prepay('a', bytes);
+      throw new StoreError(code, 'Too late.');
+    });
+    await expect(request).rejects.toMatchObject({ code: reported });
+    expect(account.queue.places > 1).toBe(bytes === megabyte);
+  },
+);

@@ -103,10 +103,71 @@ test('overloading tenants share the gateway by weight, whatever they offer', asy
   expect(weighted / modest).toBeGreaterThan(1.4);
 });
 
-test('refusals are limited in rate, and the other arrivals wait', async () => {
+test('refusals beyond a rate are delayed until their timeout at most', async () => {
   const [results] = (await simulate({ loads: [{ work: get, perSecond: 5_000 }] })).results;
-  expect(count(results, 'refused')).toBeLessThan((3_000 * runMs) / 1_000);
+  const delays = results.filter(({ outcome }) => outcome === 'refused').map((one) => one.elapsedMs);
+  expect(delays.filter((ms) => ms < 500).length).toBeLessThanOrEqual(200 + (200 * runMs) / 1_000);
+  expect(delays.filter((ms) => ms > 2_500)).toHaveLength(0);
   expect(inTimePerSecond(results)).toBeGreaterThan(800);
+});
+
+describe('at three times its capacity, if a refusal costs over half as much as a get', () => {
+  const capacity = 4_000;
+  const work = { steps: 1, cpuMs: 0.07, latencyMs: 2 };
+  async function brokenBy(without?: Scenario['without']) {
+    const loads = [
+      { work, perSecond: 3 * capacity, connections: 5_000 },
+      { work, perSecond: 100 },
+    ];
+    const overhead = { httpMs: 0.14, parseMs: 0.04 };
+    const [loud, quiet] = (await simulate({ loads, overhead, without })).results;
+    const refused = loud.filter(({ outcome, sentMs }) => outcome !== 'done' && sentMs > 3_000);
+    const kept = {
+      goodput: inTimePerSecond(loud) >= 0.6 * capacity,
+      unparsed: refused.filter(({ wasParsed }) => wasParsed).length < refused.length / 10,
+      isolation: quiet.every(({ outcome, elapsedMs }) => outcome === 'done' && elapsedMs <= 2_000),
+    };
+    return Object.keys(kept).filter((name) => !kept[name]);
+  }
+
+  test('the gateway keeps working, refuses without parsing, and serves a quiet tenant', async () => {
+    expect(await brokenBy()).toEqual([]);
+  });
+
+  test('control: it does not if all refusals are immediate', async () => {
+    expect(await brokenBy('delayed refusals')).toEqual(
+      expect.arrayContaining(['goodput', 'isolation']),
+    );
+  });
+});
+
+describe('a burst of operations on large values', () => {
+  const work = { steps: 3, cpuMs: 3, latencyMs: 2, bytes: 240_000 };
+  async function lateIn(without?: Scenario['without']) {
+    const loads = [
+      { tenant: 'a', work, perSecond: 40 },
+      { tenant: 'a', work, burst: 776, startMs: 4_000 },
+      { work: get, perSecond: 20 },
+    ];
+    const { results } = await simulate({ loads, without });
+    const isLate = ({ outcome, elapsedMs }: Result) => outcome === 'done' && elapsedMs > 2_000;
+    const [, burst, other] = results;
+    return { done: count(burst, 'done'), late: burst.filter(isLate).length, other };
+  }
+
+  test('is served in time or refused, and another tenant is served', async () => {
+    const { done, late, other } = await lateIn();
+    expect([late, done > 120]).toEqual([0, true]);
+    expect(
+      other.filter(({ outcome, elapsedMs }) => outcome !== 'done' || elapsedMs > 1_000),
+    ).toEqual([]);
+  });
+
+  test('control: if sizes do not count, it times out, and so does the other tenant', async () => {
+    const { late, other } = await lateIn('sizes');
+    expect(late).toBeGreaterThan(100);
+    expect(other.some(({ elapsedMs }) => elapsedMs > 2_000)).toBe(true);
+  });
 });
 
 test('many small tenants cannot overload the gateway together', async () => {

@@ -113,7 +113,12 @@ export function createQuotaGate(
         : checkBeforeBody(principal),
     chargeUser: counted((principal) => admission.chargeUser(principal)),
     enter(operation) {
-      const release = charge(operation);
+      let release: Release | undefined;
+      try {
+        release = charge(operation);
+      } catch (error) {
+        return refuse(operation, error);
+      }
       return release ? takeTurn(operation, release) : () => undefined;
     },
     async openSubscription(operation, run) {
@@ -145,11 +150,25 @@ function variableBytes(operation: Operation, schema: GraphQLSchema): number {
   return bytes;
 }
 
+function refuse(operation: Operation, error: unknown): Promise<never> {
+  const { admission, principal, clock, arrival, reservation, unreservedBytes } = operation.context;
+  return admission.refuse(principal, error, {
+    arrivedMs: arrival?.arrivedMs ?? clock.monotonicMs(),
+    timeoutMs: operationTimeoutMs(operation, admission.timeouts),
+    bytes: reservation.bytes + unreservedBytes,
+  });
+}
+
+/** As for the values that it reads, this much of a request is no more work than any other request. */
+const smallValueBytes = 32_768;
+
 /** Starts a charged operation, now or after a wait. If it never starts, this releases the charge. */
 function takeTurn(operation: Operation, releaseCharge: Release): Release | Promise<Release> {
   const { admission, account, clock, arrival, progress, reservation } = operation.context;
   const { queue } = admission.budget;
   const arrivedMs = arrival?.arrivedMs ?? clock.monotonicMs();
+  const largeBytes = reservation.bytes + operation.context.unreservedBytes - smallValueBytes;
+  if (largeBytes > 0) queue.addLargeValues(account, largeBytes);
   const kind = getOperationAST(operation.document, operation.operationName)?.operation;
   const isQuery = kind === OperationTypeNode.QUERY;
   const isAbandoned = isQuery ? arrival?.isClosed : undefined;
@@ -183,7 +202,7 @@ function takeTurn(operation: Operation, releaseCharge: Release): Release | Promi
   return queue.wait(account, { arrivedMs, timeoutMs, isAbandoned }).then((turn) => {
     if (turn === 'started') return start();
     release();
-    throw turn === 'expired' ? overloadedError() : abandonedError();
+    return refuse(operation, turn === 'expired' ? overloadedError() : abandonedError());
   });
 }
 

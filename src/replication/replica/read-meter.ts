@@ -8,6 +8,8 @@ export interface ReadMemory {
   checkLimit(bytes: number): void;
   /** Sets what the request needs, and what it holds besides. More of either can throw LIMIT_EXCEEDED or OVERLOADED. */
   hold(neededBytes: number, spareBytes: number): void;
+  /** Returns OVERLOADED if the gateway cannot keep up with the work that it has admitted. */
+  congestion(): StoreError | undefined;
 }
 
 /** A request for a few small values costs no bookkeeping, and is never refused. */
@@ -75,14 +77,17 @@ export class ReadMeter {
     return this.#batch;
   }
 
-  /** Runs the request. If it fails for lack of memory, the error says whether a retry can help. */
+  /**
+   * Runs the request. If it fails for lack of memory, the error says whether a retry can help.
+   * The size of its values was unknown when it was admitted, so a congested gateway may refuse it only now.
+   */
   async run<Result>(request: () => Promise<Result>): Promise<Result> {
     try {
       return await current.run(this, request);
     } catch (error) {
-      const isRefused =
-        error instanceof StoreError && starvedCodes.has(error.code) && error.outcome !== 'UNKNOWN';
-      throw (isRefused && this.#refusal) || error;
+      if (!(error instanceof StoreError) || error.outcome === 'UNKNOWN') throw error;
+      if (this.#refusal && starvedCodes.has(error.code)) throw this.#refusal;
+      throw (error.code === 'READ_TIMEOUT' ? this.#memory?.congestion() : undefined) ?? error;
     } finally {
       this.#hasEnded = true;
       if (this.#retainers === 0) this.discard();

@@ -1,5 +1,5 @@
 import type { Footprint } from '../../data/service/footprint.ts';
-import type { StoreError } from '../../base/errors.ts';
+import { StoreError } from '../../base/errors.ts';
 import type { TimeoutRules } from '../../data/service/request/request-plan.ts';
 import type { Caller } from '../../data/service/store.ts';
 import { userIdOf } from '../tenancy/principal.ts';
@@ -21,6 +21,7 @@ import {
 import type { UserAccount } from './user-account.ts';
 import { UserAccounts, type UserAccountsOptions } from './user-accounts.ts';
 import { maxUserDocumentCost } from './user-limits.ts';
+import type { QueuedOperation } from './work-queue.ts';
 
 interface AdmissionDeps extends UserAccountsOptions {
   /**
@@ -44,6 +45,8 @@ interface QueryLimits {
 }
 
 const maxEvictionCandidates = 32;
+/** A larger request is refused immediately, to free its memory. */
+const maxDelayedBytes = 8_192;
 
 /**
  * Admission control. Every tenant request is charged here once, before any work is done, whatever its transport.
@@ -112,6 +115,20 @@ export class Admission {
     this.budget.checkOperations(account.inFlight, user?.inFlight);
     if (this.budget.queue.refusesUnread(account)) throw overloadedError();
     return this.budget.reserve(user ?? account).start();
+  }
+
+  /** Throws the error, or rejects with it later if it is one of a flood of OVERLOADED. See `RefusalPacer`. */
+  refuse(
+    caller: Caller,
+    error: unknown,
+    request: QueuedOperation & { readonly bytes: number },
+  ): Promise<never> {
+    const { queue, maxDelayedRefusals } = this.budget;
+    const isOverloaded = error instanceof StoreError && error.code === 'OVERLOADED';
+    if (!isOverloaded || request.bytes > maxDelayedBytes) throw error;
+    const delay = queue.refusals.delay(this.of(caller.tenant).queue, request, maxDelayedRefusals);
+    if (!delay) throw error;
+    return delay.then(() => Promise.reject(error));
   }
 
   /**

@@ -120,6 +120,11 @@ export class GatewayBudget {
     return this.#bytes + this.#spareBytes;
   }
 
+  /** Refusals that wait are not charged, because they would displace work. Only this many may wait. */
+  get maxDelayedRefusals(): number {
+    return Math.min(this.#limits.operations, this.#limits.bytes / requestOverheadBytes);
+  }
+
   /** Throws OVERLOADED if the tenant or the user may not start another operation. */
   checkOperations(tenantInFlight: number, userInFlight = 0): void {
     const remaining = this.#limits.operations - this.#operations;

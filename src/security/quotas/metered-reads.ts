@@ -3,7 +3,7 @@ import { ReadMeter, type ReadMemory } from '../../replication/replica/read-meter
 import { toStore } from '../../data/service/store-layer.ts';
 import type { Call, Store } from '../../data/service/store.ts';
 import type { Admission } from './admission.ts';
-import { memoryPerByte, ResponseMeter } from './gateway-budget.ts';
+import { memoryPerByte, overloadedError, ResponseMeter } from './gateway-budget.ts';
 
 /** Runs a request, and charges the cells that it reads from the replicas to its caller. */
 export function withReadMeter<Result>(
@@ -25,11 +25,14 @@ export function withReadMeter<Result>(
       },
       hold(neededBytes, spareBytes) {
         workspace.resize(neededBytes - needed);
+        if (neededBytes > needed)
+          budget.queue.addLargeValues(admission.of(caller.tenant), neededBytes - needed);
         needed = neededBytes;
         const charge = Math.ceil(spareBytes / memoryPerByte);
         budget.holdSpare(holder, charge - spare);
         spare = charge;
       },
+      congestion: () => (budget.queue.isCongested ? overloadedError() : undefined),
     };
   };
   return new ReadMeter(caller.tenant, open).run(request);

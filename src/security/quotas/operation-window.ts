@@ -10,6 +10,7 @@ export interface DelaySample {
   readonly elapsedMs: number;
   /** How long running operations wait for the event loop or for the replicas' connections. */
   readonly delayMs: number;
+  /** The places that running operations take. See `TenantQueue.places`. */
   readonly running: number;
   /** Whether operations are waiting for the window. */
   readonly hasBacklog: boolean;
@@ -36,6 +37,11 @@ export class OperationWindow {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** True if the delay has been above the target for a while, and has not been below it for as long since. */
+  get isCongested(): boolean {
+    return this.#isCongested && this.#congestedMs > 0;
   }
 
   observe({ elapsedMs, delayMs, running, hasBacklog }: DelaySample): void {

@@ -1,3 +1,5 @@
+import { TokenBucket } from '../../base/runtime/token-bucket.ts';
+
 /** An operation that waits for its turn. */
 export interface Waiter {
   /** Starts the operation. Returns false if it no longer needs its turn. */
@@ -14,25 +16,43 @@ interface Entry {
 
 /** A queue must last this long before it refuses an arrival. A burst has arrived by then. */
 const standingMs = 1_000;
+/** The refusals that are sent immediately. See `RefusalPacer`. */
+const promptRefusalRate = { perSecond: 200, burst: 200 } as const;
 
 /** One tenant's waiting operations, in order of arrival. All times exclude the stalls of the process. */
 export class TenantQueue {
   /** The tenant's operations that have started and not finished. */
   running = 0;
+  /** The places in the window that each of them takes. It is 1 unless the tenant's recent values were large. */
+  places = 1;
+  readonly promptRefusals = new TokenBucket(promptRefusalRate, 0);
   /** The tenant's weight when it last began to wait. */
   weight = 1;
   /** Whether `WorkQueue` has it in its round. */
   isListed = false;
-  /** When an arrival was last refused because of its own timeout. */
+  /** When an arrival was last refused because of its own timeout, or any operation because of a flood. */
   refusedAtMs = -Infinity;
   #length = 0;
   #head: Entry | undefined;
   #tail: Entry | undefined;
   #started = 0;
   #nonEmptySinceMs = 0;
+  /** A count that decays with a time constant of one second. */
+  #recentStarts = 0;
+  #lastStartMs = 0;
 
   get length(): number {
     return this.#length;
+  }
+
+  countStart(nowMs: number): void {
+    this.running += 1;
+    this.#recentStarts = this.startsPerSecond(nowMs) + 1;
+    this.#lastStartMs = nowMs;
+  }
+
+  startsPerSecond(nowMs: number): number {
+    return this.#recentStarts * Math.exp((this.#lastStartMs - nowMs) / 1_000);
   }
 
   /** Returns a function that removes the waiter. Call it only while the waiter is in the queue. */

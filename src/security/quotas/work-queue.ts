@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/runtime/clock.ts';
-import { TokenBucket } from '../../base/runtime/token-bucket.ts';
 import { OperationWindow } from './operation-window.ts';
+import { RefusalPacer } from './refusal-pacer.ts';
 import type { TenantQueue } from './tenant-queue.ts';
 
 export interface WorkQueueOptions {
@@ -40,10 +40,10 @@ const timeoutShare = { expected: 1 / 2, actual: 3 / 4 } as const;
 /** A queue that is longer than a burst, or has just refused an arrival, allows only this wait, whatever the timeout. */
 const flood = { length: 500, memoryMs: 250, waitMs: 1_000 } as const;
 /**
- * Refusing a request costs over half as much as serving a get, so unlimited refusals would leave no time for work.
- * Arrivals beyond this rate wait instead, which keeps their connections from sending more.
+ * An operation takes another place in the window for this many bytes of large values. Their size is unknown when it
+ * starts, so it takes the average of its tenant's recent operations.
  */
-const refusalRate = { perSecond: 3_000, burst: 200 } as const;
+const largeValues = { bytesPerPlace: 16_384, maxPlaces: 32, recentOperations: 64 } as const;
 
 /**
  * Starts as many operations as the `OperationWindow` allows, and keeps the rest waiting in one queue per tenant. A
@@ -54,13 +54,15 @@ const refusalRate = { perSecond: 3_000, burst: 200 } as const;
 export class WorkQueue {
   /** Runs a task that starts operations. The HTTP server replaces it, so that new connections come first. */
   schedule = (task: () => void): void => this.#options.clock.endOfTick(task);
+  readonly refusals: RefusalPacer;
   readonly #options: WorkQueueOptions;
   readonly #window: OperationWindow;
   readonly #lightLoad: number;
-  readonly #refusals = new TokenBucket(refusalRate, 0);
   /** The queues that may have waiters, in the order of their turns. */
   #round: TenantQueue[] = [];
   #running = 0;
+  /** The places in the window that the running operations take. */
+  #places = 0;
   /** The running operations that are among their tenant's first `reserve.perTenant`. */
   #reserved = 0;
   #waiting = 0;
@@ -73,6 +75,7 @@ export class WorkQueue {
   constructor(options: WorkQueueOptions) {
     const { targetDelayMs = defaultTargetDelayMs } = options;
     this.#options = options;
+    this.refusals = new RefusalPacer(options.clock);
     this.#window = new OperationWindow(targetDelayMs);
     this.#lightLoad = targetDelayMs === 0 ? Infinity : lightLoad;
   }
@@ -82,6 +85,9 @@ export class WorkQueue {
   }
   get windowSize(): number {
     return this.#window.size;
+  }
+  get isCongested(): boolean {
+    return this.#window.isCongested;
   }
   /** The number of arrivals refused, and of operations that expired while waiting. */
   get refused(): number {
@@ -98,14 +104,27 @@ export class WorkQueue {
 
   /** Like `refuses`, for a request that has not been read. It spares a flood the cost of parsing. */
   refusesUnread({ queue }: QueuedTenant): boolean {
-    const isFlooded = this.#sampledMs - queue.refusedAtMs < flood.memoryMs;
-    return isFlooded && this.#refusesOver(queue, flood.waitMs);
+    const nowMs = this.#sampledMs;
+    if (nowMs - queue.refusedAtMs >= flood.memoryMs) return false;
+    // After many have expired together, the queue is too young for `wouldWaitOver`.
+    if (queue.length <= flood.length || queue.length <= queue.startsPerSecond(nowMs))
+      return this.#refusesOver(queue, flood.waitMs);
+    queue.refusedAtMs = nowMs;
+    this.#refused += 1;
+    return true;
+  }
+
+  /** Reports large values that one of the tenant's operations has brought, or is about to read. */
+  addLargeValues({ queue }: QueuedTenant, bytes: number): void {
+    const { bytesPerPlace, maxPlaces, recentOperations } = largeValues;
+    const places = queue.places + bytes / bytesPerPlace / recentOperations;
+    this.#setPlaces(queue, Math.min(places, maxPlaces));
   }
 
   /** Starts an operation if it need not wait. The caller must then call `finish`. */
   tryStart({ queue }: QueuedTenant): boolean {
     if (queue.length > 0) return false;
-    const hasRoom = this.#waiting === 0 && this.#running < this.#limit();
+    const hasRoom = this.#waiting === 0 && this.#places < this.#limit();
     if (!hasRoom && !this.#hasReserve(queue)) return false;
     this.#countStart(queue);
     this.#sampleIfLoaded();
@@ -133,6 +152,7 @@ export class WorkQueue {
       () => {
         remove();
         this.#refused += 1;
+        if (queue.length > flood.length) queue.refusedAtMs = this.#sampledMs;
         leave('expired');
       },
     );
@@ -147,6 +167,8 @@ export class WorkQueue {
   finish({ queue }: QueuedTenant): void {
     queue.running -= 1;
     this.#running -= 1;
+    this.#places -= queue.places;
+    this.#setPlaces(queue, queue.places - (queue.places - 1) / largeValues.recentOperations);
     if (queue.running < reserve.perTenant) this.#reserved -= 1;
     this.#scheduleStarts();
   }
@@ -168,10 +190,15 @@ export class WorkQueue {
 
   #refusesOver(queue: TenantQueue, limitMs: number): boolean {
     if (!queue.wouldWaitOver(limitMs, this.#sampledMs)) return false;
-    if (this.#refusals.waitMs(1, this.#sampledMs) > 0) return false;
-    this.#refusals.take(1);
     this.#refused += 1;
     return true;
+  }
+
+  /** Places are multiples of a power of two, so that their sum stays exact. */
+  #setPlaces(queue: TenantQueue, places: number): void {
+    const rounded = Math.floor(places * 1_024) / 1_024;
+    this.#places += queue.running * (rounded - queue.places);
+    queue.places = rounded;
   }
 
   #hasReserve({ running }: TenantQueue): boolean {
@@ -179,7 +206,7 @@ export class WorkQueue {
   }
 
   #limit(): number {
-    return this.#isLoaded() ? this.#window.size : this.#lightLoad;
+    return this.#isLoaded() ? this.#window.size : Infinity;
   }
 
   #isLoaded(): boolean {
@@ -188,23 +215,24 @@ export class WorkQueue {
 
   #countStart(queue: TenantQueue): void {
     if (queue.running < reserve.perTenant) this.#reserved += 1;
-    queue.running += 1;
+    queue.countStart(this.#sampledMs);
     this.#running += 1;
+    this.#places += queue.places;
   }
 
   /** Fills the window, and then the reserve. Each pass gives one turn to every tenant that runs less than its share. */
   #startWaiting(): void {
     const limit = this.#limit();
-    while (this.#running < limit && this.#waiting > 0) {
+    while (this.#places < limit && this.#waiting > 0) {
       for (const queue of this.#round) queue.isListed = queue.length > 0;
       const round = this.#round.filter(({ isListed }) => isListed);
       // The shares add up to the limit, so some tenant is below its share.
       const sharePerWeight = limit / round.reduce((sum, { weight }) => sum + weight, 0);
       let served = 0;
       for (const queue of round) {
-        if (this.#running >= limit) break;
+        if (this.#places >= limit) break;
         served += 1;
-        if (queue.running < queue.weight * sharePerWeight && queue.startNext())
+        if (queue.running * queue.places < queue.weight * sharePerWeight && queue.startNext())
           this.#countStart(queue);
       }
       this.#round = [...round.slice(served), ...round.slice(0, served)];
@@ -231,7 +259,7 @@ export class WorkQueue {
       this.#window.observe({
         elapsedMs,
         delayMs: Math.max(elapsedMs - sampleIntervalMs, replicaDelayMs?.(nowMs) ?? 0),
-        running: this.#running,
+        running: this.#places,
         hasBacklog: this.#waiting > 0,
       });
       this.#scheduleStarts();

@@ -38,18 +38,26 @@ export async function admitRequest(
   deps: AdmissionDeps,
 ): Promise<AdmittedRequest | undefined> {
   const { authenticator, engine, limits } = deps;
-  const { clock } = deps.services;
-  const { method } = incoming;
-  if (method !== 'POST' && method !== 'GET')
-    throw new HttpError(405, 'Method not allowed. Use POST, or GET for queries.');
+  const { clock, admission } = deps.services;
+  checkMethod(incoming);
   let arrivedMs = incoming.arrivedMs ?? clock.monotonicMs();
   const authenticating = authenticate(incoming, arrivedMs, deps);
   const { principal, earlyBody } =
     authenticating instanceof Promise ? await authenticating : authenticating;
   if (incoming.isClosed()) return undefined;
-  const reservation = engine.checkBeforeBody(principal);
+  let reservation: Reservation;
+  try {
+    reservation = engine.checkBeforeBody(principal);
+  } catch (error) {
+    const timeoutMs = admission.timeouts.requestMs;
+    return admission.refuse(principal, error, {
+      arrivedMs,
+      timeoutMs,
+      bytes: bufferedBytes(incoming),
+    });
+  }
   incoming.onClose(() => reservation.release());
-  let hasUnreadBody = method === 'POST';
+  let hasUnreadBody = incoming.method === 'POST';
   try {
     let body: string | undefined;
     if (hasUnreadBody) {
@@ -72,6 +80,16 @@ export async function admitRequest(
     if (hasUnreadBody) incoming.closeConnection();
     throw error;
   }
+}
+
+function checkMethod({ method }: IncomingRequest): void {
+  if (method !== 'POST' && method !== 'GET')
+    throw new HttpError(405, 'Method not allowed. Use POST, or GET for queries.');
+}
+
+/** Returns Infinity if more of the body may arrive. */
+function bufferedBytes(incoming: IncomingRequest): number {
+  return incoming.isComplete() ? Number(incoming.header('content-length') ?? 0) : Infinity;
 }
 
 function authenticate(
