@@ -1,8 +1,8 @@
 /** Decides what restoring one version writes, as `quorate restore --revert` does for one key. It does no I/O. */
 import { memberTexts } from '../../../src/base/json/source.ts';
-import { objectText } from '../../../src/base/json/tree.ts';
 import { declaredRecord } from '../../../src/data/models/declared-members.ts';
 import type { RecordShape } from '../../../src/data/models/model.ts';
+import { withQueriedDefaults } from '../../../src/data/models/queried-defaults.ts';
 import type { Keyspace } from '../api/models.ts';
 import type { HistoryQuery, StateFragment } from '../api/operations.generated.ts';
 import { shellWord } from '../connect/snippets.ts';
@@ -41,14 +41,7 @@ export function toRestorable(
 /** Drops the members of removed fields, and adds the defaults that every write must store. */
 export function fitToModel(shape: RecordShape | undefined, json: string): string {
   if (!shape || !isObject(json)) return json;
-  const record = declaredRecord(shape, json);
-  const members = memberTexts(record);
-  const missing = shape.fields.flatMap(({ name, defaultValue }) =>
-    defaultValue !== undefined && shape.queriedDefaults?.includes(name) && !members.has(name)
-      ? [[name, defaultValue] as const]
-      : [],
-  );
-  return missing.length === 0 ? record : objectText([...members, ...missing]);
+  return withQueriedDefaults(shape, declaredRecord(shape, json));
 }
 
 /** Each side is JSON text or an expiry, and undefined if it is missing. */

@@ -2,7 +2,7 @@
 import { textOf } from '../../../../base/errors.ts';
 import { memberTexts } from '../../../../base/json/source.ts';
 import { objectText } from '../../../../base/json/tree.ts';
-import type { RecordShape } from '../../../../data/models/model.ts';
+import { withQueriedDefaults } from '../../../../data/models/queried-defaults.ts';
 import { findValueProblem } from '../../transfer/import/model-rows.ts';
 import { isStored, type Version } from '../../transfer/import/versions.ts';
 import { withoutOptionAdvice, type Row } from '../../transfer/row.ts';
@@ -68,18 +68,6 @@ function relink({ links }: Candidate, [only, ...others]: readonly Version[]): De
     action: 'relinked',
     versions: [{ ...only, json: objectText(new Map([...members, ...ids])) }],
   };
-}
-
-/** Adds the defaults that every write must store, which a record from before their field existed lacks. */
-function withQueriedDefaults({ fields, queriedDefaults = [] }: RecordShape, json: string): string {
-  if (queriedDefaults.length === 0 || !json.startsWith('{')) return json;
-  const members = memberTexts(json);
-  const missing = fields.flatMap(({ name, defaultValue }) =>
-    defaultValue !== undefined && queriedDefaults.includes(name) && !members.has(name)
-      ? [[name, defaultValue] as const]
-      : [],
-  );
-  return missing.length === 0 ? json : objectText([...members, ...missing]);
 }
 
 /** Adapts a key to the import's functions. A backup has no line numbers that a user could look up. */
