@@ -10,6 +10,9 @@ const child = (name, parent, action) =>
   `type ${name} @model @index(name: "byParent", fields: ["parentId"]) {
     id: ID! text: String parentId: ID parent: ${parent} @belongsTo(field: "parentId", onDelete: ${action}) }`;
 const world = useGateways(`${boards}
+  type Step @model @index(name: "byShelf", fields: ["shelfId"]) @index(name: "byNext", fields: ["nextId"]) {
+    id: ID! shelfId: ID! shelf: Shelf @belongsTo(field: "shelfId", onDelete: CASCADE)
+    nextId: ID next: Step @belongsTo(field: "nextId", onDelete: SET_NULL) }
   type Shelf @model { id: ID! text: String }
   ${child('Folder', 'Shelf', 'CASCADE')}
   ${child('Sheet', 'Folder', 'CASCADE')}
@@ -102,7 +105,11 @@ test('--only-deleted brings back the last values, also of keys that are newer th
   const plain = await revert(time, `--keyspace ${keyspace} --key newer`);
   expect(plain.err).toContain(`${keyspace}/newer was created after that time, and then deleted`);
   const result = await revert(time, `--keyspace ${keyspace} --only-deleted`);
-  expect(result).toMatchObject({ code: 0, counts: { restored: 3, kept: 1 } });
+  expect(result).toMatchObject({ code: 0, counts: { restored: 3, unchanged: 2 } });
+  expect(await revert(time, `--keyspace ${keyspace} --key typo --only-deleted`)).toMatchObject({
+    code: 3,
+    lines: [{ key: 'typo', reason: expect.stringContaining('no value since that time') }],
+  });
   expect(await read(keyspace)).toEqual({ old: 1, edited: 2, newer: 1, kept: 2 });
 });
 
@@ -147,6 +154,81 @@ test('a parent comes back with the descendants and links that it had when it was
   expect((await revert(time, args)).counts).toEqual({ unchanged: 7 });
   expect(await readChildren()).toEqual(saved);
   expect((await read('Shelf')).a).toEqual({ text: 'old' });
+});
+
+test.each(['--keyspace Folder', '--keyspace Folder --keyspace Pin'])(
+  'only the links that a cascade has cleared return, each to its last parent: %s',
+  async (keyspaces) => {
+    const id = (name) => `link${count}${name}`;
+    count += 1;
+    const link = (pins) =>
+      write(
+        'Pin',
+        Object.fromEntries(
+          Object.entries(pins).map(([key, to]) => [
+            id(key),
+            to === undefined ? null : { parentId: to && id(to) },
+          ]),
+        ),
+      );
+    const remove = async (folder) => {
+      await now();
+      await write('Folder', { [id(folder)]: null });
+      await until(async () =>
+        expect(
+          Object.values(await read('Pin', id(''))).map(({ parentId }) => parentId),
+        ).not.toContain(id(folder)),
+      );
+    };
+    await write('Folder', { [id('a')]: {}, [id('b')]: {}, [id('renamed')]: {} });
+    await link({ early: 'a', moved: 'a', left: 'b', leftRenamed: 'renamed', again: 'b' });
+    const time = await now();
+    await link({ moved: 'b', left: null, again: undefined });
+    await remove('a');
+    await write('Folder', { [id('renamed')]: { text: 'new' } });
+    await link({ newer: 'b', again: 'b', leftRenamed: null });
+    const saved = { ...(await read('Pin', id(''))), [id('early')]: { parentId: id('a') } };
+    await remove('b');
+    const result = await revert(
+      time,
+      `${keyspaces} --prefix ${id('')} --only-deleted --with-children`,
+    );
+    expect(result).toMatchObject({ code: 0, counts: { restored: 2, relinked: 4 } });
+    expect(await read('Pin', id(''))).toEqual(saved);
+  },
+);
+
+test('a child returns with the link that a cascade had cleared before the child was deleted', async () => {
+  await write('Shelf', { steps: {} });
+  await write('Step', { b: { shelfId: 'steps' }, a: { shelfId: 'steps', nextId: 'b' } });
+  const [saved, time] = [await read('Step'), await now()];
+  await write('Step', { b: null });
+  await until(async () => expect((await read('Step')).a.nextId).toBe(null));
+  await write('Shelf', { steps: null });
+  await until(async () => expect(await read('Step')).toEqual({}));
+  await revert(
+    time,
+    '--keyspace Shelf --keyspace Step --only-deleted --with-children --key steps --key b',
+  );
+  expect(await read('Step')).toEqual(saved);
+});
+
+test('a key that is written and deleted during the revert is not given an outdated value', async () => {
+  const keyspace = await create();
+  const time = await now();
+  await write(keyspace, { a: 1 });
+  const args = `--keyspace ${keyspace} --only-deleted`;
+  const overtake = async (send) => {
+    await write(keyspace, { a: 2 });
+    await write(keyspace, { a: null });
+    return send();
+  };
+  expect(await intercepting(/getMany/, overtake, () => revert(time, args))).toMatchObject({
+    code: 4,
+    counts: { conflicts: 1 },
+  });
+  await revert(time, args);
+  expect(await read(keyspace)).toEqual({ a: 2 });
 });
 
 test.each([

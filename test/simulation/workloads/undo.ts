@@ -90,12 +90,14 @@ class Undoer {
     };
     try {
       const found = new Map();
-      for (const { target, absent, pending, keys: saved } of await readPastKeys(revert, moment)) {
+      for (const { target, pending, keys: saved } of await readPastKeys(revert, moment)) {
         const set = (key, values) => found.set(nameOf({ keyspace: target.keyspace, key }), values);
-        for (const key of absent) set(key, []);
         for (const key of pending) set(key, null);
         for (const { key, versions, wasLive } of saved)
-          set(key, wasLive ? 'live' : versions.map(({ json }) => JSON.parse(json)));
+          set(
+            key,
+            wasLive && versions.length > 0 ? 'live' : versions.map(({ json }) => JSON.parse(json)),
+          );
       }
       return found;
     } catch (error) {

@@ -32,7 +32,7 @@ export interface WritePage {
 /** Asks for a key's state before some writes. */
 export interface PastKey {
   readonly key: string;
-  /** For each replica that has one, its first row with a version after `timeUs`. Without a time, its last deletion. */
+  /** For each replica that has one, its first row with a version after `timeUs`. Without a time, the row since which the key is deleted there. */
   readonly rows: readonly { readonly replica: string; readonly row: number }[];
   readonly timeUs?: number | null | undefined;
 }

@@ -17,7 +17,7 @@ import type { Target } from './targets.ts';
 export type Action = 'restored' | 'replaced' | 'deleted' | 'relinked' | 'unchanged' | 'kept';
 
 export interface Decision {
-  readonly action: Action | 'expired';
+  readonly action: Action | 'expired' | 'conflicts';
   /** The versions that the key should have. */
   readonly versions: readonly Version[];
 }
@@ -37,37 +37,44 @@ export function decide(
   stored: readonly Version[],
   { target, onlyDeleted, keepsNew, nowMs }: Policy & { readonly target: Target },
 ): Decision {
-  const { isInScope, isDescendant } = candidate;
+  const { isInScope } = candidate;
   const unexpired = candidate.versions.filter(({ expiresAtMs }) => expiresAtMs > nowMs);
   const fit = (versions: readonly Version[], convert: typeof withQueriedDefaults) =>
     versions.map((one) => (target.shape ? { ...one, json: convert(target.shape, one.json) } : one));
   const pruned = fit(unexpired, withoutStrayMembers);
   const versions = fit(pruned, withQueriedDefaults);
   const current = fit(fit(stored, withoutStrayMembers), withQueriedDefaults);
-  if (stored.length === 0) {
-    if (versions.length === 0)
-      return { action: candidate.versions.length > 0 ? 'expired' : 'unchanged', versions };
-    return (isInScope && !candidate.wasLive) || isDescendant
-      ? { action: 'restored', versions }
-      : { action: 'kept', versions: [] };
-  }
+  if (stored.length === 0) return decideMissing(candidate, versions);
+  const replaces = isInScope && !onlyDeleted && (versions.length > 0 || !keepsNew);
+  const relinked = replaces ? undefined : relink(candidate, current);
+  if (relinked) return { action: 'relinked', versions: relinked };
   if ([pruned, versions].some((wanted) => isStored(wanted, stored, target)))
     return { action: 'unchanged', versions: current };
-  if (isInScope && !onlyDeleted && versions.length > 0) return { action: 'replaced', versions };
-  if (isInScope && !onlyDeleted && !keepsNew) return { action: 'deleted', versions };
-  return relink(candidate, current) ?? { action: 'kept', versions: current };
+  if (!replaces) return { action: 'kept', versions: current };
+  return { action: versions.length > 0 ? 'replaced' : 'deleted', versions };
 }
 
-function relink({ links }: Candidate, [only, ...others]: readonly Version[]): Decision | undefined {
+function decideMissing(candidate: Candidate, versions: readonly Version[]): Decision {
+  const { isInScope, isDescendant, wasLive } = candidate;
+  if (versions.length === 0)
+    return { action: candidate.versions.length > 0 ? 'expired' : 'unchanged', versions };
+  if (!isInScope && !isDescendant) return { action: 'kept', versions: [] };
+  // The key was deleted after its value was read, and may have been written in between.
+  if (wasLive) return { action: 'conflicts', versions: [] };
+  return { action: 'restored', versions: relink(candidate, versions) ?? versions };
+}
+
+/** Returns the record with its cleared links, or undefined if it lacks none. */
+function relink(
+  { links }: Candidate,
+  [only, ...others]: readonly Version[],
+): readonly Version[] | undefined {
   if (links.length === 0 || !only || others.length > 0) return undefined;
   const members = memberTexts(only.json);
   const cleared = links.filter(([field]) => (members.get(field) ?? 'null') === 'null');
   if (cleared.length === 0) return undefined;
   const ids = cleared.map(([field, id]) => [field, JSON.stringify(id)] as const);
-  return {
-    action: 'relinked',
-    versions: [{ ...only, json: objectText(new Map([...members, ...ids])) }],
-  };
+  return [{ ...only, json: objectText(new Map([...members, ...ids])) }];
 }
 
 /** Adapts a key to the import's functions. A backup has no line numbers that a user could look up. */

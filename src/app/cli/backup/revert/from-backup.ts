@@ -125,7 +125,8 @@ async function fillPlan(
   const saved: SavedKeyspace[] = [];
   for (const { name } of selected)
     saved.push({ target: await targets.get(name), keys: lists.get(name) ?? [] });
-  const ancestors = children.size > 0 ? findAncestors(saved, scope, targets) : new Set<string>();
+  const ancestors =
+    children.size > 0 ? findAncestors(saved, scope, targets) : new Map<string, number>();
   const missing: string[] = [];
   for (const one of saved) {
     const { target, keys } = one;

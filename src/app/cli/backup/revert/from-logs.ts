@@ -7,7 +7,7 @@ import { idOf, refOf } from '../../transfer/write/change.ts';
 import { Moment } from './key-writes.ts';
 import { canReadLogs } from './log-queries.ts';
 import { PastKeys } from './past-keys.ts';
-import { candidatesOf, findAncestors, isInScope, newCandidate } from './saved-keys.ts';
+import { candidatesOf, findAncestors, isInScope, type Ancestors } from './saved-keys.ts';
 import type { Revert, RevertSource } from './source.ts';
 
 /** A key that is written during a scan is known only to the next one. */
@@ -16,6 +16,9 @@ const maxConcurrentLists = 32;
 
 const unknownReason =
   'Its earlier value is unknown, because a gateway of an older release wrote it, or too few of its replicas responded. Try again, or take the value from "history" or a backup.';
+
+const missingReason =
+  'It has had no value since that time. Check the key, or choose an earlier time.';
 
 export function logSource(timeMs: number): RevertSource {
   const time = new Date(timeMs).toISOString();
@@ -31,23 +34,29 @@ export function logSource(timeMs: number): RevertSource {
     async fill(plan, revert) {
       const { scope, targets, children, policy, report } = revert;
       all = await readPastKeys(revert, new Moment(timeMs * 1_000 + 999));
-      const ancestors = children.size > 0 ? findAncestors(all, scope, targets) : new Set<string>();
+      const ancestors =
+        children.size > 0 ? findAncestors(all, scope, targets) : new Map<string, number>();
       for (const past of all) {
-        const { target, absent, pending } = past;
-        for (const key of pending)
+        const { target, missing, pending } = past;
+        const skip = (key: string, reason: string): void =>
           report.add(
             { keyspace: target.keyspace, key, stored: [], versions: [] },
             'skipped',
-            unknownReason,
+            reason,
           );
-        await plan.add(target, Iterator.from(absent).map(newCandidate), policy);
-        await plan.add(target, candidatesOf(past, scope, ancestors), policy);
+        const named = new Set(policy.onlyDeleted ? missing : []);
+        for (const key of pending) skip(key, unknownReason);
+        for (const key of named) skip(key, missingReason);
+        const candidates = candidatesOf(past, scope, ancestors).filter(
+          ({ key }) => !named.has(key),
+        );
+        await plan.add(target, candidates, policy);
       }
     },
     explain({ ctx, policy }) {
       const unread = new Set(all.flatMap((past) => past.unread));
       const lines = [
-        ...all.flatMap(describeTransient),
+        ...(policy.onlyDeleted ? [] : all.flatMap(describeMissing)),
         ...[...unread].map(
           (replica) =>
             `Warning: the log of ${printable(replica)} was not used, so a write that only it had is not taken into account.`,
@@ -78,20 +87,18 @@ export async function readPastKeys(revert: Revert, moment: Moment): Promise<read
   const lists = [...all.values()];
   for (const past of lists) await past.scan();
   const deletedUs = survey(lists, moment, revert);
-  // A reference that a cascade has cleared is set as it was when the first selected record was deleted.
-  const childrenUs = deletedUs < Infinity ? deletedUs - 1 : undefined;
   const resolve = async (past: PastKeys): Promise<void> => {
-    await past.resolve({ isRetry: false, childrenUs });
+    await past.resolve({ isRetry: false, deletedUs });
     for (let retry = 0; retry < maxRetries && past.pending.size > 0; retry += 1) {
       await past.scan();
-      await past.resolve({ isRetry: true, childrenUs });
+      await past.resolve({ isRetry: true, deletedUs });
     }
   };
   for (const past of lists) await resolve(past);
   // A cascade may still be running. A child that it has not reached is listed here, and any other is in the next scan.
-  for (let listed: ReadonlySet<string> = new Set(); deletedUs < Infinity;) {
+  for (let listed: Ancestors = new Map(); deletedUs < Infinity;) {
     const ancestors = findAncestors(lists, scope, targets);
-    const parents = [...ancestors].filter((id) => !listed.has(id)).map(refOf);
+    const parents = [...ancestors.keys()].filter((id) => !listed.has(id)).map(refOf);
     const reached = links.filter(({ parent }) => parents.some((one) => one.keyspace === parent));
     if (reached.length === 0) break;
     await forEachLimited(parents, maxConcurrentLists, async (parent) => {
@@ -124,14 +131,14 @@ function survey(lists: readonly PastKeys[], moment: Moment, { scope }: Revert): 
   return deletedUs;
 }
 
-function describeTransient({ target: { keyspace }, transient }: PastKeys): readonly string[] {
-  const [key] = transient;
+function describeMissing({ target: { keyspace }, missing }: PastKeys): readonly string[] {
+  const [key] = missing;
   if (key === undefined) return [];
   const id = printable(idOf({ keyspace, key }));
   const subject =
-    transient.length === 1
+    missing.length === 1
       ? `${id} was`
-      : `${id} and ${formatQuantity(transient.length - 1, 'other key')} were`;
+      : `${id} and ${formatQuantity(missing.length - 1, 'other key')} were`;
   return [
     `Warning: ${subject} created after that time, and then deleted. To bring such keys back, add --only-deleted.`,
   ];

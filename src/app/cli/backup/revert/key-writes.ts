@@ -34,49 +34,60 @@ export class Moment {
   }
 }
 
+type Row = PastKey['rows'][number];
+
 /** Sums up the writes to one key since the moment. Each replica's must come in the order of its log. */
 export class KeyWrites {
-  readonly #key: string;
-  readonly #baseUs: number | undefined;
+  readonly key: string;
+  /** When the key was first deleted, in µs since 1970, or Infinity if it was not. */
+  deletedUs = Infinity;
   #timeUs: number;
-  readonly #first = new Map<string, number>();
-  readonly #deletions = new Map<string, number>();
-  /** The replicas on which the key's last write deleted it. */
-  readonly #deletedOn = new Set<string>();
+  readonly #stepsFromUs: number;
+  readonly #first = new Map<string, Row>();
+  /** The row that deleted the key, for each replica on which it has not been written since. */
+  readonly #deletions = new Map<string, Row>();
+  readonly #steps: (Row & { readonly writtenAtUs: number })[] = [];
 
-  /** `laterUs` asks for the value at a time after the moment. */
-  constructor(key: string, moment: Moment, laterUs?: number) {
-    this.#key = key;
-    this.#baseUs = laterUs;
-    this.#timeUs = laterUs ?? moment.us;
+  /** `steps` covers the writes from `stepsFromUs` on. */
+  constructor(key: string, moment: Moment, stepsFromUs: number) {
+    this.key = key;
+    this.#timeUs = moment.us;
+    this.#stepsFromUs = stepsFromUs;
   }
 
   add({ replica, row, writtenAtUs, deleted }: LoggedWrite): void {
     if (row === null) return;
-    if (deleted && !this.#deletedOn.has(replica)) this.#deletions.set(replica, row);
-    if (deleted) this.#deletedOn.add(replica);
-    else this.#deletedOn.delete(replica);
-    if (this.#first.has(replica) || writtenAtUs <= (this.#baseUs ?? -1)) return;
-    this.#first.set(replica, row);
+    if (!deleted) this.#deletions.delete(replica);
+    else if (!this.#deletions.has(replica)) this.#deletions.set(replica, { replica, row });
+    if (deleted) this.deletedUs = Math.min(this.deletedUs, writtenAtUs);
+    if (writtenAtUs >= this.#stepsFromUs) this.#steps.push({ replica, row, writtenAtUs });
+    if (this.#first.has(replica)) return;
+    this.#first.set(replica, { replica, row });
     this.#timeUs = Math.min(this.#timeUs, writtenAtUs - 1);
   }
 
   get isDeleted(): boolean {
-    return this.#deletedOn.size > 0;
+    return this.#deletions.size > 0;
   }
 
-  /** Asks for the value at the time. */
-  atTime(): PastKey {
-    return { key: this.#key, timeUs: this.#timeUs, rows: rowsOf(this.#first) };
+  /** Asks for the value at the moment. */
+  atMoment(): PastKey {
+    return { key: this.key, timeUs: this.#timeUs, rows: [...this.#first.values()] };
   }
 
-  /** Asks for the value that the last deletion removed, or for that at the time if there was none. */
-  beforeDeletion(): PastKey {
-    if (this.#deletions.size === 0) return this.atTime();
-    return { key: this.#key, rows: rowsOf(this.#deletions) };
+  /** Asks for the value that the key has, or had before it was deleted. */
+  last(): PastKey {
+    return { key: this.key, rows: [...this.#deletions.values()] };
   }
-}
 
-function rowsOf(rows: ReadonlyMap<string, number>): PastKey['rows'] {
-  return [...rows].map(([replica, row]) => ({ replica, row }));
+  /** Asks for the value just before each write, newest first. */
+  *steps(): Generator<PastKey & { readonly timeUs: number }, void, void> {
+    const rows = new Map<string, Row>();
+    const steps = this.#steps.toSorted((a, b) => b.writtenAtUs - a.writtenAtUs);
+    for (const [index, { replica, row, writtenAtUs }] of steps.entries()) {
+      rows.set(replica, { replica, row: Math.min(row, rows.get(replica)?.row ?? row) });
+      if (steps[index + 1]?.writtenAtUs !== writtenAtUs)
+        yield { key: this.key, timeUs: writtenAtUs - 1, rows: [...rows.values()] };
+    }
+  }
 }

@@ -38,7 +38,7 @@ export async function scanWrites(
     const page: WritePage = await ask(target, clock, writesQuery, { ...selection, after });
     if (page.problem !== null)
       throw new Error(
-        `Nothing was changed: the writes to "${target.keyspace}" since ${selection.time} are not known. ${page.problem} Choose a later time, or revert to a backup.`,
+        `Nothing was changed: the writes to "${target.keyspace}" since ${selection.time} are not known. ${page.problem} If replicas are down, start them and try again. Otherwise choose a later time, or revert to a backup.`,
       );
     page.writes.forEach(onWrite);
     after = page.endCursor;

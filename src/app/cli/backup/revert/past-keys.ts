@@ -1,11 +1,20 @@
 import type { Clock } from '../../../../base/runtime/clock.ts';
-import type { LoggedWrite } from '../../../../data/feed/history/undo-contract.ts';
+import type { LoggedWrite, PastKey } from '../../../../data/feed/history/undo-contract.ts';
 import { maxListedKeys } from '../../../../data/feed/selector.ts';
+import type { Cascade } from '../../../../data/models/model.ts';
 import type { Spool } from '../../transfer/import/spool.ts';
+import type { Version } from '../../transfer/import/versions.ts';
+import { parentsOf } from '../../transfer/write/parents.ts';
 import { inBatches, KeyBuckets, SpooledList } from '../../transfer/write/spooled-list.ts';
 import { KeyWrites, type Moment } from './key-writes.ts';
 import { readPast, scanWrites } from './log-queries.ts';
-import { isInScope, type SavedKey, type SavedKeyspace, type Scope } from './saved-keys.ts';
+import {
+  isInScope,
+  type ClearedLink,
+  type SavedKey,
+  type SavedKeyspace,
+  type Scope,
+} from './saved-keys.ts';
 import type { Target } from './targets.ts';
 
 export interface PastOptions {
@@ -20,15 +29,18 @@ export interface PastOptions {
   readonly hasParents: boolean;
 }
 
+interface Question {
+  readonly past: PastKey;
+  /** Receives undefined if the value is unknown. */
+  readonly onAnswer: (versions: readonly Version[] | undefined) => void;
+}
+
 /** Collects the earlier values of the keys of one keyspace that were written since a moment. */
 export class PastKeys implements SavedKeyspace {
   readonly target: Target;
-  /** The keys that had a value. */
   readonly keys: SpooledList<SavedKey>;
-  /** The keys in the scope that had none. */
-  readonly absent: SpooledList<string>;
-  /** Those of them that were created and deleted again. */
-  readonly transient: SpooledList<string>;
+  /** The keys without a value to return to: the named ones with `--only-deleted`, and otherwise the deleted ones. */
+  readonly missing: SpooledList<string>;
   /** The keys that `resolve` has yet to find, whether or not they were written. */
   readonly pending = new Set<string>();
   /** The replicas whose logs do not count. */
@@ -42,8 +54,7 @@ export class PastKeys implements SavedKeyspace {
     this.target = target;
     this.#options = options;
     this.keys = new SpooledList(spool);
-    this.absent = new SpooledList(spool);
-    this.transient = new SpooledList(spool);
+    this.missing = new SpooledList(spool);
     this.#writes = new KeyBuckets(spool);
     if (scope.keyspaces.has(target.keyspace)) scope.keys?.forEach((key) => this.pending.add(key));
   }
@@ -72,27 +83,46 @@ export class PastKeys implements SavedKeyspace {
 
   /**
    * Looks up the values of the pending keys and, unless `isRetry`, of the written ones. A key whose value is unknown
-   * becomes pending. Children outside the scope are read at `childrenUs`.
+   * becomes pending. No cascade that is to be undone began before `deletedUs`.
    */
-  async resolve(options: { isRetry: boolean; childrenUs: number | undefined }): Promise<void> {
-    const { clock, onlyDeleted } = this.#options;
-    for (const batch of inBatches(this.#summaries(options), maxListedKeys)) {
-      const asked = batch.map(([key, writes]) =>
-        onlyDeleted || !this.#isInScope(key) ? writes.beforeDeletion() : writes.atTime(),
-      );
-      const found = await readPast(this.target, asked, clock);
-      for (const [index, [key, { isDeleted }]] of batch.entries()) {
-        const versions = found[index];
-        if (versions) this.#keep({ key, versions, wasLive: onlyDeleted && !isDeleted }, isDeleted);
-        else this.pending.add(key);
-      }
+  async resolve(options: { isRetry: boolean; deletedUs: number }): Promise<void> {
+    for (const batch of inBatches(this.#questions(options), maxListedKeys)) {
+      const asked = batch.map(({ past }) => past);
+      const found = await readPast(this.target, asked, this.#options.clock);
+      for (const [index, { onAnswer }] of batch.entries()) onAnswer(found[index]);
     }
   }
 
-  *#summaries({ isRetry, childrenUs }: Parameters<PastKeys['resolve']>[0]) {
-    const { moment } = this.#options;
-    const start = (key: string) =>
-      new KeyWrites(key, moment, this.#isInScope(key) ? undefined : childrenUs);
+  *#questions(options: Parameters<PastKeys['resolve']>[0]): Generator<Question, void, void> {
+    for (const writes of this.#summaries(options)) {
+      const { key } = writes;
+      const cleared = new Map<string, ClearedLink>();
+      const state = { isKnown: true };
+      for (const past of writes.steps()) {
+        const onAnswer: Question['onAnswer'] = (versions) => {
+          state.isKnown &&= versions !== undefined;
+          for (const link of this.#linksIn(versions ?? []))
+            if (!cleared.has(link.field)) cleared.set(link.field, { ...link, us: past.timeUs + 1 });
+        };
+        yield { past, onAnswer };
+      }
+      const isLast = this.#options.onlyDeleted || !this.#isInScope(key);
+      const onAnswer: Question['onAnswer'] = (versions) => {
+        if (!versions || !state.isKnown) return void this.pending.add(key);
+        for (const { field } of this.#linksIn(versions)) cleared.delete(field);
+        // A key that returns to the moment gets no link that was made later.
+        if (!isLast && versions.length > 0) cleared.clear();
+        const wasLive = isLast && !writes.isDeleted;
+        this.#keep(writes, { versions, wasLive, cleared: [...cleared.values()] });
+      };
+      yield { past: isLast ? writes.last() : writes.atMoment(), onAnswer };
+    }
+  }
+
+  *#summaries({ isRetry, deletedUs }: Parameters<PastKeys['resolve']>[0]) {
+    const { moment, isChild } = this.#options;
+    const hasLinks = isChild && this.#setNullLinks.length > 0;
+    const start = (key: string) => new KeyWrites(key, moment, hasLinks ? deletedUs : Infinity);
     const unwritten = new Set(this.pending);
     for (const bucket of this.#writes.buckets) {
       const summaries = new Map<string, KeyWrites>();
@@ -105,19 +135,36 @@ export class PastKeys implements SavedKeyspace {
         unwritten.delete(key);
         if (!this.unread.includes(replica)) summary.add(write);
       }
-      yield* summaries;
+      yield* summaries.values();
     }
-    for (const key of unwritten) yield [key, start(key)] as const;
+    for (const key of unwritten) yield start(key);
   }
 
-  #keep(saved: SavedKey, isDeleted: boolean): void {
-    const { key, versions } = saved;
+  get #setNullLinks(): readonly Cascade[] {
+    return this.target.shape?.cascades?.filter(({ action }) => action === 'SET_NULL') ?? [];
+  }
+
+  #linksIn(versions: readonly Version[]): readonly Omit<ClearedLink, 'us'>[] {
+    return this.#setNullLinks.flatMap((link) =>
+      parentsOf(this.target.shape, link, { versions }).map((parent) => ({
+        field: link.field,
+        parent,
+      })),
+    );
+  }
+
+  #keep(
+    { key, deletedUs, isDeleted }: KeyWrites,
+    found: Pick<SavedKey, 'versions' | 'wasLive' | 'cleared'>,
+  ): void {
+    const hasValue = found.versions.length > 0;
     this.pending.delete(key);
     if (this.#options.hasParents) this.#known.add(key);
-    if (versions.length > 0) return this.keys.push(saved);
-    if (!this.#isInScope(key)) return;
-    this.absent.push(key);
-    if (isDeleted && !this.#options.onlyDeleted) this.transient.push(key);
+    this.keys.push({ key, ...found, deletedUs: hasValue ? deletedUs : Infinity });
+    const isMissing = this.#options.onlyDeleted
+      ? this.#options.scope.keys !== undefined
+      : isDeleted;
+    if (!hasValue && isMissing && this.#isInScope(key)) this.missing.push(key);
   }
 
   #wants(key: string): boolean {

@@ -60,6 +60,10 @@ export class Plan {
       decided.filter(({ action }) => isNoop(action)).flatMap(cascadingTo),
     );
     for (const { action, ...change } of decided) {
+      if (action === 'conflicts') {
+        this.#report.add(change, action, 'It was deleted during the revert.');
+        continue;
+      }
       const isOrphan = cascadingTo(change).some((parent) => deleted.has(idOf(parent)));
       const problem = isNoop(action) && !isOrphan ? undefined : findProblem(target, change);
       const isAtRisk = isOrphan && change.versions.length === 1 && !problem;

@@ -16,6 +16,9 @@ import { Schedule } from './schedule.ts';
 import type { Caller, Revert, RevertSource } from './source.ts';
 import { Targets } from './targets.ts';
 
+const limitedCredential =
+  'The credential is limited to some keyspaces, so --with-children could miss a model. Use one without a limit, or name each model with --keyspace.';
+
 /**
  * Runs `quorate restore --revert`. It writes earlier values through a gateway as new writes, so they outrank later
  * deletions, and indexes, unique values and subscriptions follow as for any write.
@@ -35,6 +38,10 @@ export async function revertCommand(
   try {
     const caller = await checkCaller(client, flags);
     await source.check(caller, client);
+    if (caller.keyspaces !== null && flags['with-children'] === true) {
+      if (file === undefined) throw new Error(limitedCredential);
+      ctx.printErr(`Warning: ${limitedCredential}\n`);
+    }
     const targets = new Targets(client, ctx.clock, await fetchShapes(client));
     const keyspaces = new Set<string>();
     for (const name of names) keyspaces.add((await targets.get(name)).keyspace);
@@ -48,6 +55,13 @@ export async function revertCommand(
     const plan = new Plan(targets, report, spool);
     await source.fill(plan, revert);
     const code = await applyPlan(plan, source, revert);
+    const left = [...childKeyspaces(scope, targets)].filter(
+      (name) => !keyspaces.has(name) && !children.has(name),
+    );
+    if (left.length > 0 && report.counts.restored > 0)
+      ctx.printErr(
+        `To undo what onDelete did to ${left.join(', ')} as well, add --with-children.\n`,
+      );
     const sourceCode = source.explain(revert);
     return code === exitCodes.ok ? sourceCode : code;
   } finally {
@@ -64,7 +78,7 @@ async function openSource(
   const to = stringFlag(flags, 'to');
   if (to === undefined && file !== undefined) return backupSource(file, flags, ctx);
   if (to !== undefined && file === undefined)
-    return logSource(parsePastMoment('to', to)(ctx.clock.nowMs()));
+    return logSource(Math.max(0, parsePastMoment('to', to)(ctx.clock.nowMs())));
   throw new UsageError(
     to === undefined
       ? '--revert needs a time, such as --to "10 minutes ago", or a backup FILE.'

@@ -5,7 +5,7 @@ import type { Spool } from '../../transfer/import/spool.ts';
 import { distinct, type Version } from '../../transfer/import/versions.ts';
 import { fromCellRecord, type BackupRecord } from '../records.ts';
 import { KeyBuckets, SpooledList } from '../../transfer/write/spooled-list.ts';
-import { idOf } from '../../transfer/write/change.ts';
+import { idOf, type KeyRef } from '../../transfer/write/change.ts';
 import { parentsOf } from '../../transfer/write/parents.ts';
 import type { Target, Targets } from './targets.ts';
 
@@ -21,9 +21,22 @@ export interface SavedKey {
   readonly key: string;
   /** Oldest first, including those that have expired. Empty if the key did not exist. */
   readonly versions: readonly Version[];
-  /** Set if only deletions are undone, and the key existed at the end of the logs. The versions may then be outdated. */
+  /** Set if the versions are those that the key had when the logs were read. Only the logs give this and the rest. */
   readonly wasLive?: boolean;
+  /** When the key was first deleted, in µs since 1970, or Infinity if it was not. */
+  readonly deletedUs?: number;
+  readonly cleared?: readonly ClearedLink[];
 }
+
+/** The last parent that a `SET_NULL` field referred to, and when it was cleared, in µs since 1970. */
+export interface ClearedLink {
+  readonly field: string;
+  readonly parent: KeyRef;
+  readonly us: number;
+}
+
+/** When each record whose deletion is to be undone was deleted, by ID. See `findAncestors`. */
+export type Ancestors = ReadonlyMap<string, number>;
 
 /** A key to compare with the live keyspace. It is in the scope, or is a child that `--with-children` adds, or both. */
 export interface Candidate extends SavedKey {
@@ -85,23 +98,28 @@ export interface SavedKeyspace {
 }
 
 /**
- * Returns the IDs of the parents in the scope and of their descendants that are parents too. Only the earlier values
- * decide this, so a repeated revert finds the same children although their parents exist again.
+ * Returns the parents in the scope that may have been deleted, and their descendants that are parents too. It does not
+ * ask whether they exist now, so a repeated revert finds the same children.
  */
 export function findAncestors(
   saved: readonly SavedKeyspace[],
   scope: Scope,
   { links }: Targets,
-): ReadonlySet<string> {
-  const ancestors = new Set<string>();
+): Ancestors {
+  const ancestors = new Map<string, number>();
   const parents = saved.filter(({ target }) =>
     links.some(({ parent }) => parent === target.keyspace),
   );
   for (let size = -1; size < ancestors.size;) {
     size = ancestors.size;
     for (const one of parents)
-      for (const { key, isInScope, isDescendant } of candidatesOf(one, scope, ancestors))
-        if (isInScope || isDescendant) ancestors.add(idOf({ keyspace: one.target.keyspace, key }));
+      for (const { key, isInScope, isDescendant, deletedUs = 0 } of candidatesOf(
+        one,
+        scope,
+        ancestors,
+      ))
+        if ((isInScope && deletedUs < Infinity) || isDescendant)
+          ancestors.set(idOf({ keyspace: one.target.keyspace, key }), deletedUs);
   }
   return ancestors;
 }
@@ -109,23 +127,26 @@ export function findAncestors(
 export function* candidatesOf(
   { target: { keyspace, shape }, keys }: SavedKeyspace,
   scope: Scope,
-  ancestors: ReadonlySet<string>,
+  ancestors: Ancestors,
 ): Generator<Candidate, void, void> {
   for (const saved of keys) {
     const parents = (ancestors.size === 0 ? [] : (shape?.cascades ?? []))
       .flatMap((cascade) =>
-        parentsOf(shape, cascade, saved).map((parent) => ({ ...parent, cascade })),
+        parentsOf(shape, cascade, saved).map((parent) => ({ ...cascade, parent })),
       )
-      .filter((parent) => ancestors.has(idOf(parent)));
+      .filter(({ parent }) => ancestors.has(idOf(parent)));
+    // A client has cleared a field that became null before its parent was deleted.
+    const cleared = saved.cleared?.filter(
+      ({ parent, us }) => us >= (ancestors.get(idOf(parent)) ?? Infinity),
+    );
+    const links = [...parents.filter(({ action }) => action === 'SET_NULL'), ...(cleared ?? [])];
     const candidate = {
       ...saved,
       isInScope: isInScope(scope, keyspace, saved.key),
-      isDescendant: parents.some(({ cascade }) => cascade.action === 'CASCADE'),
-      links: parents.flatMap(({ cascade: { action, field }, key }) =>
-        action === 'SET_NULL' ? [[field, key] as const] : [],
-      ),
+      isDescendant: parents.some(({ action }) => action === 'CASCADE'),
+      links: links.map(({ field, parent }) => [field, parent.key] as const),
     };
-    if (candidate.isInScope || parents.length > 0) yield candidate;
+    if (candidate.isInScope || candidate.isDescendant || links.length > 0) yield candidate;
   }
 }
 
@@ -140,11 +161,8 @@ export async function findNewKeys(
   for await (const key of live) liveKeys.push(key, key);
   return liveKeys.buckets.values().flatMap((bucket, index) => {
     const known = new Set(savedKeys.buckets[index]);
-    return [...bucket].filter((key) => !known.has(key)).map(newCandidate);
+    return [...bucket]
+      .filter((key) => !known.has(key))
+      .map((key) => ({ key, versions: [], isInScope: true, isDescendant: false, links: [] }));
   });
-}
-
-/** Returns the candidate for a key in the scope that had no value. */
-export function newCandidate(key: string): Candidate {
-  return { key, versions: [], isInScope: true, isDescendant: false, links: [] };
 }
