@@ -51,3 +51,21 @@ test('a conflicts subscription reports a new conflict, and its resolution once',
   await events.return!();
   expect((await last).done).toBe(true);
 });
+
+test('the end of a conflict is reported however many other keys are in conflict', async () => {
+  const keyspace = { conflicts: 'SIBLINGS' };
+  const change = (key, ...values) => ({
+    __typename: 'EntryChanged',
+    entry: { keyspace, key, live: values.map((value) => ({ value })) },
+  });
+  const keys = Array.from({ length: 12_000 }, (_, index) => `k${index}`);
+  const others = keys.map((key) => change(`other ${key}`, '1'));
+  async function* changes() {
+    yield* keys.map((key) => change(key, '1', '2'));
+    yield* [...others, ...keys.map((key) => change(key, '3'))];
+  }
+  const events = await Array.fromAsync(filterConflicts(changes()));
+  const ended = events.filter(({ entry }) => entry.live[0].value === '3');
+  expect(ended.map(({ entry }) => entry.key)).toEqual(keys);
+  expect(events.length - 2 * keys.length).toBeLessThan(others.length / 100);
+});

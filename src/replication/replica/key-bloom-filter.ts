@@ -57,7 +57,7 @@ export function mayContain(filter: Uint8Array, token: Token): boolean {
   return (((filter[bit >>> 3] ?? 0) >> (bit & 7)) & 1) === 1;
 }
 
-function setBit(filter: Uint8Array, token: Token): void {
+export function setBit(filter: Uint8Array, token: Token): void {
   const bit = token % (filter.length * 8);
   filter[bit >>> 3] = (filter[bit >>> 3] ?? 0) | (1 << (bit & 7));
 }
