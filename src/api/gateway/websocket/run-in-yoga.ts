@@ -56,11 +56,16 @@ export async function runInYoga(
     params: { ...payload, query: source } as GraphQLParams,
     handle({ params }) {
       const enveloped = yoga.getEnveloped(Object.assign(context, { params })) as Enveloped;
+      // Yoga would reject a document without an operation to run as it is parsed, with an error of its own.
+      const { parsed, models } = hosted;
+      if (parsed && !getOperationAST(parsed.document, params.operationName)) {
+        const errors = engine.validate(parsed.document, options.principal, { models });
+        return { errors: errors.length > 0 ? errors : [unknownOperationError()] };
+      }
       const document = enveloped.parse(params.query ?? '');
       const errors = enveloped.validate(enveloped.schema, document);
       if (errors.length > 0) return { errors };
       const kind = getOperationAST(document, params.operationName)?.operation;
-      if (!kind) throw unknownOperationError();
       started = document;
       return start(enveloped, { document, kind, params });
     },
@@ -129,7 +134,7 @@ interface Enveloped {
 
 async function start(
   { schema, contextFactory, execute, subscribe }: Enveloped,
-  operation: { document: DocumentNode; kind: OperationTypeNode; params: GraphQLParams },
+  operation: { document: DocumentNode; kind: OperationTypeNode | undefined; params: GraphQLParams },
 ): Promise<Result> {
   const { document, kind, params } = operation;
   const { operationName, variables: variableValues } = params;
