@@ -155,6 +155,15 @@ describe('an invalid configuration', () => {
       'auth.apiKeys[0].secret: set exactly one of secret and secretHash',
     ]),
     [
+      'a secret that two tenants share',
+      {
+        auth: {
+          apiKeys: ['a', 'b'].map((tenant) => ({ tenant, secret: 'visitor', role: 'USER' })),
+        },
+      },
+      'auth.apiKeys[1].secret: must differ from that of every other key',
+    ],
+    [
       'a short secret',
       { auth: { apiKeys: [{ tenant: 't', secret: 'letmein', role: 'READER' }] } },
       'auth.apiKeys[0].secret: must be at least 32 characters; generate one with "openssl rand -hex 32"',

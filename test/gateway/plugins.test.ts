@@ -28,9 +28,9 @@ async function start(plugins, changes = {}) {
 }
 
 /** Returns the first result of an operation over WebSocket. */
-async function overSocket(query: string, more = {}, connectionParams?) {
-  const socket = await connectSocket(edge!, connectionParams);
-  socket.send({ id: '1', type: 'subscribe', payload: { query, ...more } });
+async function overSocket(query: string) {
+  const socket = await connectSocket(edge!);
+  socket.send({ id: '1', type: 'subscribe', payload: { query } });
   const { type, payload } = await socket.next();
   await socket.close();
   return type === 'error' ? { errors: payload } : payload;
@@ -49,11 +49,10 @@ describe('published plugins', () => {
     expect((await send(edge!, '{ a: tenant { name } }')).errors).toBeUndefined();
   });
 
-  test('introspection can be disabled over HTTP and WebSocket', async () => {
+  test('introspection can be disabled over HTTP', async () => {
     await start([useDisableIntrospection()]);
     const query = '{ __schema { queryType { name } } }';
     expect((await send(edge!, query)).code).toBe('GRAPHQL_VALIDATION_FAILED');
-    expect((await overSocket(query)).errors[0].extensions.code).toBe('GRAPHQL_VALIDATION_FAILED');
     expect((await send(edge!, '{ __typename }')).errors).toBeUndefined();
   });
 
@@ -126,21 +125,14 @@ describe('a plugin', () => {
     await start([{ onParams }]);
     expect((await sendBody(edge!, '{"documentId":"mine"}')).data).toEqual({ __typename: 'Query' });
     expect((await sendBody(edge!, '{"documentId":"other"}')).code).toBe('BAD_USER_INPUT');
-    expect(await overSocket('', { documentId: 'mine' })).toEqual({ data: { __typename: 'Query' } });
-    const { errors } = await overSocket('', { documentId: 'other' });
-    expect(errors[0].extensions.code).toBe('BAD_USER_INPUT');
   });
 
-  test("sees a socket's credential as a header, but no other connection parameter", async () => {
+  test('recognizes a socket by a context without a request', async () => {
     const seen = [];
-    const onRequestParse = ({ request: { headers }, endResponse, fetchAPI }) => {
-      seen.push([headers.get('authorization'), headers.get('x-forwarded-for')]);
-      endResponse(new fetchAPI.Response(null, { status: 451 }));
-    };
-    await start([{ onRequestParse }], { authenticator: authenticatorByName });
-    const { errors } = await overSocket(get, {}, { ...bearer('READER'), 'x-forwarded-for': 'a' });
-    expect(errors[0]).toMatchObject({ message: expect.stringContaining('451') });
-    expect(seen).toEqual([['Bearer READER', null]]);
+    await start([{ onContextBuilding: ({ context }) => void seen.push('request' in context) }]);
+    await send(edge!, get);
+    await overSocket(get);
+    expect(seen).toEqual([true, false]);
   });
 
   test('can serve a path of its own, and read the body of a GraphQL request', async () => {
@@ -168,13 +160,7 @@ describe('a plugin', () => {
   });
 
   const hooks = ['onRequest', 'onRequestParse', 'onParams', 'onParse', 'onValidate'];
-  const laterHooks = [
-    'onContextBuilding',
-    'onExecute',
-    'onExecutionResult',
-    'onResultProcess',
-    'onResponse',
-  ];
+  const laterHooks = ['onContextBuilding', 'onExecute', 'onResultProcess', 'onResponse'];
   test.each([...hooks, ...laterHooks])('that throws in %s has its error masked', async (hook) => {
     const { log, lines } = capturedLog();
     const fail = () => {
@@ -240,11 +226,6 @@ describe('a plugin that fails late', () => {
     expect(outcomeOf(await overSocket(get))).toBe('NONE');
   });
 
-  test('in onExecutionResult reports the outcome over WebSocket too', async () => {
-    await start([{ onExecutionResult: fail }]);
-    expect((await overSocket(write)).errors).toMatchObject([{ extensions: mayHaveRun }]);
-  });
-
   test('with a timeout of its own produces an error', async () => {
     const onParams = () => Promise.reject(new DOMException('secret', 'TimeoutError'));
     await start([{ onParams }]);
@@ -252,11 +233,8 @@ describe('a plugin that fails late', () => {
     expect({ status, code }).toEqual({ status: 500, code: 'INTERNAL_SERVER_ERROR' });
   });
 
-  test.each([
-    ['onSubscribeResult', { onSubscribe: () => ({ onSubscribeResult: fail }) }],
-    ['onExecutionResult', { onExecutionResult: fail }],
-  ])('in %s does not leave a WebSocket subscription open', async (_hook, plugin) => {
-    const { admission } = await start([plugin]);
+  test('does not leave a WebSocket subscription open', async () => {
+    const { admission } = await start([{ onSubscribe: () => ({ onSubscribeResult: fail }) }]);
     const result = await overSocket('subscription { changes(keyspace: "demo") { __typename } }');
     expect(result.errors[0].message).toBe('Rejected.');
     await until(() => admission.budget.bytes === 0);

@@ -534,9 +534,9 @@ export type _LogRowInput = {
 export type _PastKeyInput = {
   /** The key. */
   readonly key: string;
-  /** For each replica that lists one, its first write after that time, or its last deletion. */
+  /** For each replica that lists one, its first write after that time. Without a time, the write since which the key is deleted there. */
   readonly rows: ReadonlyArray<_LogRowInput>;
-  /** The time of the value, in microseconds since 1970. Default: just before the key's last deletion. */
+  /** The time of the value, in microseconds since 1970. Default: the key's last value, even if it is deleted. */
   readonly timeUs?: number | null | undefined;
 };
 

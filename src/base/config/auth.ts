@@ -78,11 +78,25 @@ const apiKeySchema = z
       error: `must be at least ${minSecretLength} characters; generate one with "openssl rand -hex 32"`,
     },
   )
-  .transform(({ secret = '', secretHash = hash('sha256', secret), ...grant }) => ({
-    ...grant,
-    secretHash,
-  }))
   .readonly();
+
+const apiKeysSchema = z
+  .array(apiKeySchema)
+  .superRefine((keys, context) => {
+    for (const [index, { secret }] of keys.entries())
+      if (secret !== undefined && keys.findIndex((key) => key.secret === secret) < index)
+        context.addIssue({
+          code: 'custom',
+          path: [index, 'secret'],
+          message: 'must differ from that of every other key',
+        });
+  })
+  .transform((keys) =>
+    keys.map(({ secret = '', secretHash = hash('sha256', secret), ...grant }) => ({
+      ...grant,
+      secretHash,
+    })),
+  );
 
 /** Only asymmetric algorithms are allowed, so a gateway that verifies tokens cannot forge them. */
 const algorithms = ['RS256', 'ES256', 'EdDSA'] as const;
@@ -179,8 +193,7 @@ export const authSchema = z
       .describe(
         'Requests without credentials act as an ADMIN of this tenant. If unset, they are rejected. For visitors, use an API key with the USER role instead.',
       ),
-    apiKeys: z
-      .array(apiKeySchema)
+    apiKeys: apiKeysSchema
       .readonly()
       .default([])
       .describe('Static API keys, in addition to those created through the API.'),

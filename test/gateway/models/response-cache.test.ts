@@ -89,68 +89,71 @@ test('a write over WebSocket clears it too, and those of other models and tenant
   expect((await ask('a', list)).text).toContain('new');
 });
 
-describe.each(['HTTP', 'WebSocket'])(
-  'over %s, a cache that ignores the credential',
-  (transport) => {
-    async function startShared() {
-      const counts = { executed: 0, stored: 0 };
-      const cache = createInMemoryCache();
-      const set = (...args) => ((counts.stored += 1), cache.set(...args));
-      const { edge } = await start([
-        useResponseCache({ session: () => null, cache: { ...cache, set } }),
-        { onExecute: () => void (counts.executed += 1) },
-      ]);
-      async function ask(as, { query = list, headers: more, extensions } = {}) {
-        const headers = { ...bearer(as), ...more };
-        const payload = { query, extensions };
-        if (transport === 'HTTP')
-          return JSON.parse((await sendBody(edge, JSON.stringify(payload), headers)).text);
-        const socket = await connectSocket(edge, headers);
-        socket.send({ id: '1', type: 'subscribe', payload });
-        return (await socket.next().finally(() => socket.close())).payload;
-      }
-      return { counts, ask };
+describe('a cache that ignores the credential', () => {
+  async function startShared() {
+    const counts = { executed: 0, stored: 0 };
+    const cache = createInMemoryCache();
+    const set = (...args) => ((counts.stored += 1), cache.set(...args));
+    const { edge } = await start([
+      useResponseCache({ session: () => null, cache: { ...cache, set } }),
+      { onExecute: () => void (counts.executed += 1) },
+    ]);
+    async function ask(as, { query = list, headers: more, extensions, isSocket } = {}) {
+      const headers = { ...bearer(as), ...more };
+      const payload = { query, extensions };
+      if (!isSocket)
+        return JSON.parse((await sendBody(edge, JSON.stringify(payload), headers)).text);
+      const socket = await connectSocket(edge, headers);
+      socket.send({ id: '1', type: 'subscribe', payload });
+      return (await socket.next().finally(() => socket.close())).payload;
     }
+    return { counts, ask };
+  }
 
-    test('serves a repeated query, and only to its own caller', async () => {
-      const { counts, ask } = await startShared();
-      const callers = ['a', 'b', 'a:READER', 'a:READER:another key'];
-      const extensions = { session: '' };
-      const { session: token } = (await ask('a', { query: `${list} #`, extensions })).extensions;
-      for (const as of [...callers, ...callers])
-        expect((await ask(as)).data).toEqual({
-          tasks: { nodes: as === 'b' ? [] : [{ title: 'old' }] },
-        });
-      const hit = await ask('a', { extensions: { session: token } });
-      expect(hit.extensions).toEqual({ session: token });
-      expect(counts.executed).toBe(1 + callers.length);
-    });
+  test('serves a repeated query, and only to its own caller', async () => {
+    const { counts, ask } = await startShared();
+    const callers = ['a', 'b', 'a:READER', 'a:READER:another key'];
+    const extensions = { session: '' };
+    const { session: token } = (await ask('a', { query: `${list} #`, extensions })).extensions;
+    for (const as of [...callers, ...callers])
+      expect((await ask(as)).data).toEqual({
+        tasks: { nodes: as === 'b' ? [] : [{ title: 'old' }] },
+      });
+    const hit = await ask('a', { extensions: { session: token } });
+    expect(hit.extensions).toEqual({ session: token });
+    expect(counts.executed).toBe(1 + callers.length);
+  });
 
-    const get = (args, fields = 'entry { key }') => ({
-      query: `{ get(keyspace: "Task", key: "t1" ${args}) { ${fields} } }`,
-    });
+  test('is bypassed by a query over WebSocket', async () => {
+    const { counts, ask } = await startShared();
+    for (const isSocket of [false, true, true])
+      expect((await ask('a', { isSocket })).data).toEqual({ tasks: { nodes: [{ title: 'old' }] } });
+    expect(counts).toEqual({ executed: 3, stored: 1 });
+  });
 
-    test.each([
-      ['a level in a header', { headers: { 'quorate-consistency': 'QUORUM' } }, 0],
-      ['a level in an argument', get('consistency: QUORUM'), 0],
-      ['a level in a directive', { query: `query @consistency(read: ALL) ${list}` }, 0],
-      ['a number of replicas', get('replicas: 2'), 0],
-      ['a staleness bound', get('maxStalenessMs: 10'), 0],
-      ['a receipt', get('', 'receipt { answered }'), 0],
-      ['a session token', get('', 'session'), 0],
-      ['a plan', { extensions: { plan: true } }, 0],
-      ['noCache', { extensions: { noCache: true } }, 0],
-      ['Cache-Control', { headers: { 'cache-control': 'no-cache' } }, 0],
-      ['ONE in a header', { headers: { 'quorate-consistency': 'ONE' } }, 1],
-      ['ONE in an argument', get('consistency: ONE'), 1],
-    ])('stores a query with %s only if that promises nothing', async (_name, request, stored) => {
-      const { counts, ask } = await startShared();
-      for (const one of [{}, request, request])
-        expect((await ask('a', one)).errors).toBeUndefined();
-      expect(counts).toEqual({ executed: 3 - stored, stored: 1 + stored });
-    });
-  },
-);
+  const get = (args, fields = 'entry { key }') => ({
+    query: `{ get(keyspace: "Task", key: "t1" ${args}) { ${fields} } }`,
+  });
+
+  test.each([
+    ['a level in a header', { headers: { 'quorate-consistency': 'QUORUM' } }, 0],
+    ['a level in an argument', get('consistency: QUORUM'), 0],
+    ['a level in a directive', { query: `query @consistency(read: ALL) ${list}` }, 0],
+    ['a number of replicas', get('replicas: 2'), 0],
+    ['a staleness bound', get('maxStalenessMs: 10'), 0],
+    ['a receipt', get('', 'receipt { answered }'), 0],
+    ['a session token', get('', 'session'), 0],
+    ['a plan', { extensions: { plan: true } }, 0],
+    ['noCache', { extensions: { noCache: true } }, 0],
+    ['Cache-Control', { headers: { 'cache-control': 'no-cache' } }, 0],
+    ['ONE in a header', { headers: { 'quorate-consistency': 'ONE' } }, 1],
+    ['ONE in an argument', get('consistency: ONE'), 1],
+  ])('stores a query with %s only if that promises nothing', async (_name, request, stored) => {
+    const { counts, ask } = await startShared();
+    for (const one of [{}, request, request]) expect((await ask('a', one)).errors).toBeUndefined();
+    expect(counts).toEqual({ executed: 3 - stored, stored: 1 + stored });
+  });
+});
 
 const data = { tasks: { nodes: [] } };
 

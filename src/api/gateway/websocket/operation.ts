@@ -1,5 +1,4 @@
 import type { IncomingMessage } from 'node:http';
-import { GraphQLError } from 'graphql';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import type { Principal } from '../../../security/tenancy/principal.ts';
 import type { CloseReason } from './close-codes.ts';
@@ -75,12 +74,6 @@ export function idInUseError(): StoreError {
   const message =
     'This operation id is still in use by an unfinished operation. Use a different id.';
   return badInput(message, 'id');
-}
-
-export function unknownOperationError(): GraphQLError {
-  return new GraphQLError(
-    'Cannot determine which operation to run. Set "operationName" to an operation in the document.',
-  );
 }
 
 export function tooManyOperationsError(limit: number): StoreError {

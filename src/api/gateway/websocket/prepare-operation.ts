@@ -1,12 +1,19 @@
-import { getOperationAST, type ExecutionResult } from 'graphql';
+import {
+  getOperationAST,
+  GraphQLError,
+  type DocumentNode,
+  type ExecutionArgs,
+  type ExecutionResult,
+} from 'graphql';
 import type { SubscribePayload } from 'graphql-ws';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { derive } from '../../graphql/derived/derive.ts';
-import { resolvesIds, type DocumentPolicy } from '../../graphql/documents/document-admission.ts';
 import type { AdmittedSource } from '../../graphql/documents/documents.ts';
 import type { Engine, Selection } from '../../graphql/engine.ts';
 import { memberAt, rootSource } from '../../../base/json/source.ts';
 import { withSession } from '../../graphql/execution/plain-result.ts';
+import { createResultStream } from '../../graphql/execution/result-stream.ts';
+import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';
 import { parsePreferences } from '../../graphql/preferences.ts';
 import {
   createRequestContext,
@@ -17,25 +24,21 @@ import {
 import { responseSession } from '../../graphql/resolvers/sessions.ts';
 import { estimateParseOverhead } from '../../../security/quotas/parse-overhead.ts';
 import { apiAt, pathOf } from '../api-paths.ts';
-import type { TenantSchemas } from '../yoga/tenant-schemas.ts';
+import { hostedOperationOf, hostOperation } from '../yoga/hosted-operation.ts';
+import { withLateErrors } from '../yoga/late-errors.ts';
+import { withRequestVariable } from '../yoga/request-variable.ts';
+import { deriveParams, type TenantSchemas } from '../yoga/tenant-schemas.ts';
 import type { QuorateYoga } from '../yoga/yoga.ts';
-import {
-  getConnectionParam,
-  getString,
-  unknownOperationError,
-  type Connection,
-} from './operation.ts';
+import { getConnectionParam, getString, type Connection } from './operation.ts';
 import { prepareFollow } from './prepare-follow.ts';
-import type { Message, Prepared } from './prepared.ts';
-import { runInYoga } from './run-in-yoga.ts';
+import type { Message, Prepared, PreparedOperation } from './prepared.ts';
 
 export interface OperationDeps {
   readonly engine: Engine;
   readonly services: Services;
   readonly yoga: QuorateYoga;
   readonly tenantSchemas: TenantSchemas;
-  readonly documents?: DocumentPolicy | undefined;
-  /** If set, operations run through Yoga's hooks. */
+  /** If set, operations run through Yoga's Envelop hooks. */
   readonly extensions?: unknown;
 }
 
@@ -58,9 +61,8 @@ export function prepareOperation(
       'UNAUTHENTICATED',
       'Connection is not initialized. Send "connection_init" first.',
     );
-  const isLeftToPlugins =
-    Boolean(deps.extensions) && !payload.query && !resolvesIds(deps.documents);
-  const source = isLeftToPlugins ? undefined : deps.engine.admit(payload, principal);
+  const source = deps.engine.admit(payload, principal);
+  if (source === undefined) throw badInput('Request must include a "query".', 'query');
   const header = (name: string): string | undefined =>
     getConnectionParam(connectionParams, name) ?? getString(request.headers, name);
   const options: RequestOptions = {
@@ -72,12 +74,11 @@ export function prepareOperation(
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),
   };
   const api = apiAt(pathOf(request.url), deps.yoga.graphqlEndpoint);
-  const socket = { connectionParams, req: request };
-  const follow = options.preferences.quorate?.follow;
-  if (isLeftToPlugins && !follow) return runInYoga({ source, payload, options, api }, socket, deps);
-  if (source === undefined) throw badInput('Request must include a "query".', 'query');
   const prepareOne = (one: Message) =>
-    deps.extensions ? runInYoga(one, socket, deps) : prepareInEngine(one, deps);
+    deps.extensions
+      ? prepareInYoga(one, { connectionParams, req: request }, deps)
+      : prepareInEngine(one, deps);
+  const follow = options.preferences.quorate?.follow;
   const prepare = () =>
     follow
       ? prepareFollow({ source, payload, options, api }, follow, { ...deps, prepareOne })
@@ -105,7 +106,9 @@ function waitToParse(
 function checkOperationName(prepared: Prepared, payload: SubscribePayload): Prepared {
   if ('errors' in prepared || getOperationAST(prepared.document, payload.operationName))
     return prepared;
-  throw unknownOperationError();
+  throw new GraphQLError(
+    'Cannot determine which operation to run. Set "operationName" to an operation in the document.',
+  );
 }
 
 function prepareInEngine(
@@ -132,6 +135,63 @@ function prepareInEngine(
     preferences: options.preferences,
   });
   return selection instanceof Promise ? selection.then(prepare) : prepare(selection);
+}
+
+/** The context has the same members as in Yoga's own recipe for graphql-ws, which plugins expect. */
+function prepareInYoga(
+  { source, payload, options, api }: Message,
+  connection: object,
+  deps: OperationDeps,
+): Prepared | Promise<Prepared> {
+  const context = { ...connection, params: { ...payload, query: source } };
+  hostOperation(context, { ...options, api }, deps);
+  const prepare = () => {
+    context.params = deriveParams(context, context.params);
+    return prepareWithHooks(context, withRequestVariable(context.params, context), deps);
+  };
+  return deps.tenantSchemas.select(context, source)?.then(prepare) ?? prepare();
+}
+
+function prepareWithHooks(
+  context: object,
+  { query, operationName, variables: variableValues }: SubscribePayload,
+  deps: OperationDeps,
+): Prepared {
+  const { end } = hostedOperationOf(context);
+  const { schema, ...hooks } = deps.yoga.getEnveloped(context) as Enveloped;
+  const document = hooks.parse(query);
+  const errors = hooks.validate(schema, document);
+  if (errors.length > 0) return { errors };
+  const toErrorResult = (error: unknown) => ({ errors: [deps.engine.publicError(error)] });
+  const run = async (step: 'execute' | 'subscribe') => {
+    const contextValue = await hooks.contextFactory();
+    return hooks[step]({ schema, document, operationName, variableValues, contextValue });
+  };
+  const start = async (step: 'execute' | 'subscribe') => {
+    const result = await run(step).catch(toErrorResult);
+    if (Symbol.asyncIterator in result) {
+      const streamHooks = { mapResult: (next: ExecutionResult) => next, toErrorResult, onEnd: end };
+      return createResultStream(result[Symbol.asyncIterator](), streamHooks);
+    }
+    end();
+    const final = withLateErrors(result, context, deps.engine);
+    return addSession(final, requestContextOf(context as HostContext));
+  };
+  return {
+    document,
+    execute: () => start('execute') as Promise<ExecutionResult>,
+    subscribe: () => start('subscribe'),
+  };
+}
+
+/** Envelop types these functions as `any`. */
+interface Enveloped {
+  readonly schema: Engine['schema'];
+  readonly parse: (source: string) => DocumentNode;
+  readonly validate: (schema: Engine['schema'], document: DocumentNode) => readonly GraphQLError[];
+  readonly contextFactory: () => unknown;
+  readonly execute: (args: ExecutionArgs) => ReturnType<PreparedOperation['subscribe']>;
+  readonly subscribe: (args: ExecutionArgs) => ReturnType<PreparedOperation['subscribe']>;
 }
 
 /** WebSocket results have no headers, so the session token goes in `extensions`. */

@@ -1,5 +1,3 @@
-import type { ExecutionResult } from 'graphql';
-import type { GraphQLParams } from 'graphql-yoga';
 import type { Handover } from '../graphql-http/shortcut.ts';
 import type { AdmittedRequest } from '../graphql-http/admission.ts';
 import type { FetchRequest, ServerContext } from './fetch-request.ts';
@@ -15,25 +13,12 @@ export interface Exchange {
   session?: string | undefined;
 }
 
-/** An operation that arrived over a WebSocket. It has been authenticated, and has no `Exchange`. */
-export interface SocketOperation {
-  readonly params: GraphQLParams;
-  /** Set if the document has been admitted. */
-  readonly source: string | undefined;
-  /** Parses, validates and executes. */
-  readonly handle: (payload: {
-    readonly params: GraphQLParams;
-  }) => ExecutionResult | Promise<ExecutionResult | AsyncIterable<ExecutionResult>>;
-}
-
-export const socketKey = Symbol('quorate.socket');
 export const handoverKey = Symbol('quorate.handover');
 export const incomingKey = Symbol('quorate.incoming');
 export const exchangeKey = Symbol('quorate.exchange');
 
 /** Yoga passes this object to every HTTP hook of a request, and derives each operation's context from it. */
 export interface HttpContext extends ServerContext {
-  readonly [socketKey]?: SocketOperation;
   readonly [handoverKey]?: Handover;
   [incomingKey]?: FetchRequest;
   [exchangeKey]?: Exchange;

@@ -40,13 +40,10 @@ export function createTenantSchemas(engine: Engine) {
     return undefined;
   }
 
-  const selectInTurn: typeof select = (context, source) => {
-    const { principal, transport } = requestContextOf(context as HostContext);
-    // A socket's message has already waited for its turn.
-    const turn =
-      transport === 'http' ? engine.turnToParse(source as AdmittedSource, principal) : undefined;
-    return turn?.then(() => select(context, source)) ?? select(context, source);
-  };
+  const selectInTurn: typeof select = (context, source) =>
+    engine
+      .turnToParse(source as AdmittedSource, requestContextOf(context as HostContext).principal)
+      ?.then(() => select(context, source)) ?? select(context, source);
 
   const wrap = (getEnveloped: GetEnveloped): GetEnveloped =>
     Object.assign((context?: never) => {
@@ -71,13 +68,13 @@ export function createTenantSchemas(engine: Engine) {
     },
   };
 
-  return { plugin, base: () => base };
+  return { select, plugin, base: () => base };
 }
 
 const textOf = memoize((document: DocumentNode) => print(document));
 
 /** Call it after `select`. A derived document gets its own text, by which plugins cache parsing, validation and results. */
-function deriveParams<P extends Params>(context: object, params: P): P {
+export function deriveParams<P extends Params>(context: object, params: P): P {
   const hosted = hostedOperationOf(context);
   const request = requestContextOf(context as HostContext);
   if (!hosted.parsed || !request.preferences.quorate) return params;

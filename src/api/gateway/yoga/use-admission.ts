@@ -6,7 +6,7 @@ import { isBatch } from '../graphql-http/operation-request.ts';
 import { errorReply, rejectionReply } from '../rejections.ts';
 import { needsLingeringClose, type Reply } from '../reply.ts';
 import type { YogaDeps } from './deps.ts';
-import { exchangeKey, handoverKey, incomingKey, socketKey, type HttpContext } from './exchange.ts';
+import { exchangeKey, handoverKey, incomingKey, type HttpContext } from './exchange.ts';
 import { FetchRequest } from './fetch-request.ts';
 import { toResponse } from './use-responses.ts';
 
@@ -20,7 +20,6 @@ export function useAdmission(deps: YogaDeps): Plugin {
   return {
     async onRequestParse({ request, serverContext, endResponse, fetchAPI }) {
       const context = serverContext as HttpContext;
-      if (context[socketKey]) return;
       const incoming = new FetchRequest(request, context);
       context[incomingKey] = incoming;
       const disconnected = (): Response => new fetchAPI.Response(null, { status: 400 });

@@ -1,7 +1,5 @@
 import type { GraphQLParams, Plugin } from 'graphql-yoga';
-import type { Principal } from '../../../security/tenancy/principal.ts';
-import { resolvesIds, type DocumentRequest } from '../../graphql/documents/document-admission.ts';
-import { requestContextOf, type HostContext } from '../../graphql/extensions/host-context.ts';
+import type { DocumentRequest } from '../../graphql/documents/document-admission.ts';
 import { parsePreferences } from '../../graphql/preferences.ts';
 import { apiAt, pathOf } from '../api-paths.ts';
 import {
@@ -12,7 +10,7 @@ import {
   type OperationRequest,
 } from '../graphql-http/operation-request.ts';
 import type { YogaDeps } from './deps.ts';
-import { exchangeOf, handoverKey, socketKey, type Exchange, type HttpContext } from './exchange.ts';
+import { exchangeOf, handoverKey, type Exchange, type HttpContext } from './exchange.ts';
 import { hostOperation } from './hosted-operation.ts';
 import { withRequestVariable } from './request-variable.ts';
 
@@ -29,13 +27,10 @@ const admittedSources = new WeakMap<object, string>();
  */
 export function useParams(deps: YogaDeps, mainPath: () => string): Plugin {
   const { limits, documents: policy } = deps;
+  // Otherwise a plugin may resolve them.
+  const resolvesIds = policy && (policy.trusted !== 'off' || policy.automatic || policy.tenants);
   return {
     onRequestParse({ request, serverContext, setRequestParser }) {
-      const socket = (serverContext as HttpContext)[socketKey];
-      if (socket) {
-        setRequestParser(() => socket.params);
-        return;
-      }
       const exchange = exchangeOf(serverContext);
       const { body } = exchange.admitted;
       const parsers = (): readonly (() => OperationRequest)[] => {
@@ -50,16 +45,8 @@ export function useParams(deps: YogaDeps, mainPath: () => string): Plugin {
         return exchange.isBatch ? params : (params[0] ?? {});
       });
     },
-    onParams({ params, setParams, setParamsHandler, request, context }) {
-      const socket = (context as HttpContext)[socketKey];
-      if (socket) {
-        setParamsHandler(socket.handle);
-        if (socket.source !== undefined) admittedSources.set(context, socket.source);
-        setParams(withRequestVariable(params, context));
-        return;
-      }
+    onParams({ params, setParams, request, context }) {
       const exchange = exchangeOf(context);
-      const { incoming, admitted, isBatch } = exchange;
       exchange.contexts.push(context);
       const parsed = details.get(exchange)?.[exchange.contexts.length - 1] ?? {
         variablesSource: () => undefined,
@@ -67,9 +54,10 @@ export function useParams(deps: YogaDeps, mainPath: () => string): Plugin {
       if ('error' in parsed) throw parsed.error;
       const query =
         (context as HttpContext)[handoverKey]?.source ??
-        (params.query || resolvesIds(policy) ? admit(params, admitted.principal, deps) : undefined);
+        (params.query || resolvesIds ? admit(params, exchange, deps) : undefined);
       const api = apiAt(pathOf(request.url), mainPath());
       if (query !== undefined) admittedSources.set(context, query);
+      const { incoming, admitted, isBatch } = exchange;
       const preferences = parsePreferences((name) => incoming.header(name), params.extensions);
       const options = {
         api,
@@ -93,16 +81,15 @@ export function useFinalParams(deps: YogaDeps): Plugin {
   return {
     onParams({ params, setParams, context }) {
       const { query, variables, operationName, extensions } = params;
-      const { principal } = requestContextOf(context as HostContext);
       if (query === undefined || query !== admittedSources.get(context))
-        admit(query ? { query } : params, principal, deps);
+        admit(query ? { query } : params, exchangeOf(context), deps);
       setParams({ query, variables, operationName, extensions } as GraphQLParams);
     },
   };
 }
 
-function admit(request: DocumentRequest, principal: Principal, { engine }: YogaDeps): string {
-  const source = engine.admit(request, principal);
+function admit(request: DocumentRequest, { admitted }: Exchange, { engine }: YogaDeps): string {
+  const source = engine.admit(request, admitted.principal);
   if (source === undefined) throw missingQueryError();
   return source;
 }

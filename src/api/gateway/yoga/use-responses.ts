@@ -32,8 +32,7 @@ export function useResponses(deps: YogaDeps): Plugin {
       if (result.data && session && !findHostedOperation(context)?.variables)
         request.outgoing.sessions = [session];
       const { header, extension } = responseSession(request);
-      const exchange = (context as HttpContext)[exchangeKey];
-      if (exchange) exchange.session = header;
+      exchangeOf(context).session = header;
       payload.setResult(withSession(result, extension));
     },
     onResultProcess(payload) {

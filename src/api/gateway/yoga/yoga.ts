@@ -3,6 +3,7 @@ import type { QuorateContext } from '../../graphql/extensions/context.ts';
 import { appPathOf } from '../api-paths.ts';
 import { publicHttpError } from '../graphql-http/response.ts';
 import type { YogaDeps } from './deps.ts';
+import { exceptForSocketQueries } from './socket-queries.ts';
 import type { TenantSchemas } from './tenant-schemas.ts';
 import { useAdmission } from './use-admission.ts';
 import { useBrowserSupport } from './use-browser-support.ts';
@@ -31,7 +32,7 @@ export function createQuorateYoga(
       useAdmission(deps),
       useParams(deps, mainPath),
       useDocuments(engine),
-      ...operatorPlugins,
+      ...operatorPlugins.map(exceptForSocketQueries),
       { onYogaInit: (init) => acceptAppPath(init.yoga) } satisfies Plugin,
       useBrowserSupport(deps, mainPath),
       useFinalParams(deps),

@@ -20,11 +20,6 @@ export interface DocumentPolicy {
   readonly automatic?: PersistedQueryLimits | undefined;
 }
 
-/** Returns false if a request without a text is left to plugins. */
-export function resolvesIds(policy: DocumentPolicy | undefined): boolean {
-  return Boolean(policy && (policy.trusted !== 'off' || (policy.automatic ?? policy.tenants)));
-}
-
 /** The unvalidated request parameters that identify a document. */
 export interface DocumentRequest {
   readonly query?: unknown;

@@ -203,7 +203,7 @@ export const maintenanceCommands = {
     },
     examples: [
       'quorate restore monday.backup --config quorate.yaml --tenant acme',
-      'quorate restore --revert --to "10 minutes ago" --keyspace Board --only-deleted --with-children',
+      'quorate restore --revert --to 10m --keyspace Board --only-deleted --with-children',
       'quorate restore monday.backup --revert --keyspace orders --prefix 2026/ --dry-run',
     ],
     exitCodes: {
