@@ -202,13 +202,15 @@ test("a write to an idle key does not try its leader's reservation, which the fl
   ));
 
 describe.each(['ALL', 'LINEARIZABLE'])('a value that was written at %s', (level) => {
-  /** Restores `stranger` from a copy that has the value, as it would from before a move. */
+  /** Restores `stranger` from a copy that has the value and a hint for it, as it would from before a move. */
   const valuesAfterRestore = async (cluster, meanwhile) => {
     const { world, store, primaries, stranger, round } = cluster;
     await store.put(caller, { ...at, value: '1' }, { level });
     await world.sleep(1_000);
     const { cell } = await primaries[0].replica.read(ref);
     await plant(stranger, cell);
+    const hint = { ref, cell, stamp: '', epoch: 1, target: primaries[1].id, ttlMs: untilDelivered };
+    await stranger.replica.putHint(hint, inTime);
     const copy = stranger.replica.save();
     await stranger.replica.collect(ref, digestOf(cell), { ...inTime, isHandedOver: true });
     // These writes show that the copy is outdated.
@@ -255,3 +257,26 @@ describe.each(['ALL', 'LINEARIZABLE'])('a value that was written at %s', (level)
     }),
   );
 });
+
+test("a restored copy's old write does not erase the value that it had replaced", () =>
+  inCluster(async ({ world, store, primaries: [copied, ...rest], stranger, round }) => {
+    await store.put(caller, { ...at, value: '1' }, { level: 'ALL' });
+    await world.sleep(1_000);
+    for (const server of [...rest, stranger]) server.crash();
+    await world.sleep(4_000);
+    await store.put(caller, { ...at, value: '2', overwrite: true }, { level: 'ONE' });
+    const copy = copied.replica.save();
+    await world.sleep(3_000);
+    copied.crash();
+    for (const server of [...rest, stranger]) server.recover();
+    await world.sleep(20_000);
+    skipGracePeriod(world);
+    await world.sleep(awayMs);
+    copied.restore(copy);
+    copied.recover();
+    await world.sleep(20_000);
+    expect(copied.replica.incarnation).not.toBe(copy.identity.incarnation);
+    await round({ daysLater: 0 });
+    const { entry } = await store.get(caller, at, { level: 'ALL' });
+    expect(entry.live.map(({ value }) => value)).toEqual(['2']);
+  }));

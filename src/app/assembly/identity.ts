@@ -1,6 +1,7 @@
 import type { AssembledRepair } from './repair.ts';
 import type { Cluster } from '../../data/metadata/cluster/cluster.ts';
 import type { PassOptions } from '../../replication/repair/anti-entropy/anti-entropy.ts';
+import { dropOldHints } from '../../replication/repair/identity/old-hints.ts';
 import { Readmission } from '../../replication/repair/identity/readmission.ts';
 import { isComplete, rebuildKeyspaces } from '../../replication/repair/identity/rebuild.ts';
 import { Incarnations } from '../../replication/repair/identity/incarnations.ts';
@@ -91,13 +92,15 @@ export function assembleIdentity(deps: IdentityDeps): AssembledIdentity {
 
 /** Repairs a replica from all the others. Returns true if all of its data was compared. */
 async function rebuild(
-  { clock, log, repair, graceMs, identity }: IdentityDeps,
+  { clock, log, repair, owner, graceMs, identity }: IdentityDeps,
   replica: GuardedReplica,
   { statusAgeMs, cause }: ReplicaIdentity,
 ): Promise<boolean> {
   const { id } = replica;
   const detectedAtMs = clock.nowMs() - statusAgeMs;
   const staleCopy = { replica: id, beforeMs: detectedAtMs - graceMs };
+  if (cause === 'copy' && !(await dropOldHints(replica, { clock, owner, ...staleCopy })))
+    return false;
   // The copy can also hold keys that have moved to other replicas since.
   const ofCopy = cause === 'copy' && { staleCopy, bystanders: [replica] };
   const options = { ...passOptions(id, identity), ...ofCopy };

@@ -108,8 +108,13 @@ export class MemoryHints {
     }
   }
 
-  clear(): void {
+  save(): ReadonlyMap<string, object> {
+    return new Map([...this.#hints].map(([name, entry]) => [name, { ...entry }]));
+  }
+
+  load(saved: ReadonlyMap<string, object> = new Map()): void {
     this.#hints.clear();
+    for (const [name, entry] of saved) this.#hints.set(name, { ...entry });
   }
 
   #nowMs(): number {

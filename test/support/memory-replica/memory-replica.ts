@@ -442,7 +442,8 @@ export class MemoryReplica implements Replica {
   save(): MemorySnapshot {
     const changes = [...this.changes];
     const indexes = this.#indexes.save();
-    return { rows: new Map(this.#rows), changes, indexes, identity: this.identityStore.save() };
+    const [hints, identity] = [this.#hints.save(), this.identityStore.save()];
+    return { rows: new Map(this.#rows), changes, indexes, hints, identity };
   }
 
   /** Simulates restoring a backup. */
@@ -459,7 +460,7 @@ export class MemoryReplica implements Replica {
     this.changes.splice(0, Infinity, ...copy.changes);
     this.identityStore.load(copy.identity, incarnation);
     this.#indexes.load(copy.indexes);
-    this.#hints.clear();
+    this.#hints.load(copy.hints);
     this.#repairLeases = new MemoryRepairLeases();
     this.barriers.closeAll();
   }

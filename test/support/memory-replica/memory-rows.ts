@@ -59,6 +59,7 @@ export interface MemorySnapshot {
   readonly rows: ReadonlyMap<string, MemoryRow>;
   readonly changes: readonly MemoryChange[];
   readonly identity: IdentityState;
+  readonly hints: ReadonlyMap<string, object>;
   readonly indexes: ReadonlyMap<string, IndexState>;
 }
 

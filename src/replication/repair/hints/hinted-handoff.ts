@@ -126,7 +126,7 @@ export class HintedHandoff {
   async #drain(target: string, holders: readonly HandoffReplica[]): Promise<void> {
     for (const holder of holders) {
       for (
-        let more = holder.state !== 'DOWN';
+        let more = mayDeliverFrom(holder);
         more && !this.#stopped && this.#canDeliverTo(target);
       ) {
         more = await this.#drainBatch(holder, target);
@@ -182,6 +182,11 @@ export class HintedHandoff {
       expired.reduce((sum, count) => sum + count, 0),
     );
   }
+}
+
+/** A replica under repair may be an old copy, whose hints would bring back purged values. See `dropOldHints`. */
+function mayDeliverFrom({ state }: HandoffReplica): boolean {
+  return state !== 'DOWN' && state !== 'REPAIRING';
 }
 
 /** A replica under repair accepts writes, so it also accepts hints. */

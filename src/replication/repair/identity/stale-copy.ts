@@ -40,6 +40,8 @@ export function resolveStaleCopy(
   const othersJoined = others.reduce((state, cell) => convergence.join(state, cell), emptyCell);
   // Under LWW, an ordinary join picks the right winner whenever the others hold a version.
   if (convergence.stampOf(othersJoined) !== '') return undefined;
+  // A purge removes a whole cell. Dropping the copy's versions would also remove those that they have replaced.
+  if (othersJoined.siblings.some(({ dot }) => covers(suspect.context, dot))) return undefined;
   const retained = suspect.siblings.filter(
     (sibling) => !isPresumedPurged(sibling, othersJoined, staleCopy),
   );
