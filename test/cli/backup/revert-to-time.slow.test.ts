@@ -206,10 +206,9 @@ test('a child returns with the link that a cascade had cleared before the child 
   await until(async () => expect((await read('Step')).a.nextId).toBe(null));
   await write('Shelf', { steps: null });
   await until(async () => expect(await read('Step')).toEqual({}));
-  await revert(
-    time,
-    '--keyspace Shelf --keyspace Step --only-deleted --with-children --key steps --key b',
-  );
+  const args =
+    '--keyspace Shelf --keyspace Step --only-deleted --with-children --key steps --key b';
+  expect((await revert(time, args)).code).toBe(0);
   expect(await read('Step')).toEqual(saved);
 });
 

@@ -7,7 +7,13 @@ import { idOf, refOf } from '../../transfer/write/change.ts';
 import { Moment } from './key-writes.ts';
 import { canReadLogs } from './log-queries.ts';
 import { PastKeys } from './past-keys.ts';
-import { candidatesOf, findAncestors, isInScope, type Ancestors } from './saved-keys.ts';
+import {
+  candidatesOf,
+  findAncestors,
+  isInScope,
+  type Ancestors,
+  type Scope,
+} from './saved-keys.ts';
 import type { Revert, RevertSource } from './source.ts';
 
 /** A key that is written during a scan is known only to the next one. */
@@ -36,21 +42,21 @@ export function logSource(timeMs: number): RevertSource {
       all = await readPastKeys(revert, new Moment(timeMs * 1_000 + 999));
       const ancestors =
         children.size > 0 ? findAncestors(all, scope, targets) : new Map<string, number>();
+      const nowhere = policy.onlyDeleted ? missingEverywhere(all, scope) : new Set<string>();
       for (const past of all) {
-        const { target, missing, pending } = past;
+        const { target, pending } = past;
+        const { keyspace } = target;
+        const named = scope.keyspaces.has(keyspace) ? nowhere : new Set<string>();
         const skip = (key: string, reason: string): void =>
-          report.add(
-            { keyspace: target.keyspace, key, stored: [], versions: [] },
-            'skipped',
-            reason,
-          );
-        const named = new Set(policy.onlyDeleted ? missing : []);
+          report.add({ keyspace, key, stored: [], versions: [] }, 'skipped', reason);
         for (const key of pending) skip(key, unknownReason);
         for (const key of named) skip(key, missingReason);
-        const candidates = candidatesOf(past, scope, ancestors).filter(
-          ({ key }) => !named.has(key),
+        const candidates = candidatesOf(past, scope, ancestors);
+        await plan.add(
+          target,
+          candidates.filter(({ key }) => !named.has(key)),
+          policy,
         );
-        await plan.add(target, candidates, policy);
       }
     },
     explain({ ctx, policy }) {
@@ -129,6 +135,13 @@ function survey(lists: readonly PastKeys[], moment: Moment, { scope }: Revert): 
         deletedUs = Math.min(deletedUs, writtenAtUs);
     }
   return deletedUs;
+}
+
+/** A `--key` applies to each `--keyspace`, and need exist in only one. */
+function missingEverywhere(all: readonly PastKeys[], scope: Scope): ReadonlySet<string> {
+  const missing = all.flatMap((past) => [...past.missing]);
+  const groups = Map.groupBy(missing, (key) => key);
+  return new Set(missing.filter((key) => groups.get(key)?.length === scope.keyspaces.size));
 }
 
 function describeMissing({ target: { keyspace }, missing }: PastKeys): readonly string[] {
