@@ -10,7 +10,7 @@ import {
 } from '../../../src/replication/replica/hint-store.ts';
 import { refName, type CellRef } from '../../../src/replication/replica/cell-ref.ts';
 
-interface StoredHint {
+export interface StoredHint {
   readonly hint: Hint;
   readonly bytes: number;
   readonly createdAtMs: number;
@@ -108,11 +108,11 @@ export class MemoryHints {
     }
   }
 
-  save(): ReadonlyMap<string, object> {
+  save(): ReadonlyMap<string, StoredHint> {
     return new Map([...this.#hints].map(([name, entry]) => [name, { ...entry }]));
   }
 
-  load(saved: ReadonlyMap<string, object> = new Map()): void {
+  load(saved: ReadonlyMap<string, StoredHint> = new Map()): void {
     this.#hints.clear();
     for (const [name, entry] of saved) this.#hints.set(name, { ...entry });
   }

@@ -25,6 +25,7 @@ import {
 } from '../../../src/replication/replica/replica.ts';
 import { forReading } from '../../../src/replication/causality/trimmed-cell.ts';
 import { positionOf } from '../../../src/replication/indexing/terms.ts';
+import type { StoredHint } from './memory-hints.ts';
 
 export interface MemoryRow {
   readonly ref: CellRef;
@@ -59,7 +60,7 @@ export interface MemorySnapshot {
   readonly rows: ReadonlyMap<string, MemoryRow>;
   readonly changes: readonly MemoryChange[];
   readonly identity: IdentityState;
-  readonly hints: ReadonlyMap<string, object>;
+  readonly hints: ReadonlyMap<string, StoredHint>;
   readonly indexes: ReadonlyMap<string, IndexState>;
 }
 
