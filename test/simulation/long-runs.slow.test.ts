@@ -11,6 +11,9 @@ const withoutMoves = scenarios.filter(({ setting }) => setting?.initialMembers =
 
 test.each(withMoves)('$name holds', ({ name }) => expectNoViolation(name, runSeed));
 
+test('a revert does not split a transaction whose end most replicas missed', () =>
+  expectNoViolation('undo', 194));
+
 test.each(withoutMoves)('$name holds on a second seed', ({ name }) =>
   expectNoViolation(name, runSeed + 1),
 );

@@ -67,12 +67,20 @@ export async function readPastEntries(
     const cell = states.reduce(convergenceOf(keyspace).join, emptyCell);
     const entry = await toEntryInTurn(deps.clock, { keyspace, key }, { cell, nowMs: 0 });
     const isKnown =
-      states.length >= majority(Math.min(primaries.length, keyspace.replicationFactor));
+      states.length >= majority(Math.min(primaries.length, keyspace.replicationFactor)) &&
+      !mayLackCommit(cell, past);
     entries[index] = { key, versions: isKnown ? versionsToRestore(entry) : null };
   });
   const refusal = readMeterOf(tenant)?.refusal;
   if (refusal) throw refusal;
   return entries;
+}
+
+/** A replica can miss the end of a transaction, so that the next write replaces a cell that still has the intent. */
+function mayLackCommit(cell: Cell, { rows, timeUs }: PastKey): boolean {
+  const version = intentOf(cell)?.write?.version;
+  if (!version || rows.length === 0) return false;
+  return typeof timeUs === 'number' ? version.writtenAtUs <= timeUs : version.value !== null;
 }
 
 function checkKeys(keys: readonly PastKey[]): void {
