@@ -31,7 +31,7 @@ export function feedTopology(assembled: AssembledStore) {
       const record = decodeRecord(cell);
       if (!record) return undefined;
       const { epoch, leaders, queued } = record;
-      return { ...topologyOf(record), isFounding: epoch === 1 && !leaders && !queued };
+      return { ...topologyOf(record), isInitial: epoch === 1 && !leaders && !queued };
     },
     cellsOf: (keyspace, key) => readCells(deps.clock, cluster.placeKey(keyspace, key)),
     onAdopted: (listener) => cluster.onAdopted(listener),

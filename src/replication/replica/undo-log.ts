@@ -1,7 +1,7 @@
 import type { Cell } from '../causality/cell.ts';
 import type { StoredKeyspace } from './index-store.ts';
 
-/** The calls of a change log that tell which keys were written, and what each write replaced. */
+/** Reads the written keys from a change log, and the cell that each write replaced. */
 export interface UndoLog {
   /** Reads the next rows of a scan, in order and without those of expiries. The work of one call is bounded. */
   scan(query: ScanQuery): Promise<ScanStep>;

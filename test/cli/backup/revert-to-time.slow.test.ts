@@ -338,6 +338,7 @@ test('a keyspace that was dropped since is refused', async () => {
 test.each([
   [[], 'needs a time'],
   [['--to', '1h', 'night.backup'], 'either --to or a backup'],
+  [['--to', '1h', '--into-recreated'], 'only to a backup'],
   [['--to', 'yesterday'], '--to must be a valid time'],
   [['--to', '2026-03-02T14:05:00'], 'with a UTC offset'],
   [['--to', '2999-01-01T00:00:00Z'], 'in the future'],

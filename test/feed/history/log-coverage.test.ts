@@ -34,7 +34,7 @@ test.each([
   { name: 'one without the keys is down', now: 'abcd', groups: ['a'], read: 'a', unread: '' },
   {
     name: 'the cluster is new',
-    logged: [record(1, 'abc', { isFounding: true })],
+    logged: [record(1, 'abc', { isInitial: true })],
     read: 'ABC',
     unread: '',
   },

@@ -2,9 +2,9 @@
 import type { Topology } from '../../../replication/placement/membership.ts';
 import { majority } from '../../../replication/placement/quorum.ts';
 
-/** `isFounding` is set if the record is as a new cluster first stores it. */
+/** `isInitial` is set if the record is as a new cluster first stores it. */
 export interface LoggedTopology extends Topology {
-  readonly isFounding: boolean;
+  readonly isInitial: boolean;
 }
 
 /** The facts that a scan has learned about the period. It is plain JSON, because a cursor carries it. */
@@ -16,8 +16,8 @@ export interface Findings {
   /** The first topology that was stored in the period, and the members of all such topologies. */
   readonly first?: { readonly epoch: number; readonly members: readonly string[] };
   readonly members: readonly string[];
-  /** Set if the cluster was founded in the period. */
-  readonly foundedAtMs?: number;
+  /** Set if the cluster was created in the period. */
+  readonly createdAtMs?: number;
   /** Set if the keyspace's number of copies has changed. */
   readonly hadOtherCopies?: true;
 }
@@ -31,8 +31,8 @@ export interface Coverage {
   readonly problem?: string;
 }
 
-/** The founding members need not all be admitted before the first topology is stored. */
-const foundingMs = 60_000;
+/** The first members need not all be admitted before the first topology is stored. */
+const startupMs = 60_000;
 
 /** Adds a topology record that was stored in the period, at `atMs`. */
 export function withTopology(
@@ -40,7 +40,7 @@ export function withTopology(
   record: LoggedTopology,
   { atMs, hasOtherCopies }: { readonly atMs: number; readonly hasOtherCopies: boolean },
 ): Findings {
-  const { epoch, isFounding } = record;
+  const { epoch, isInitial } = record;
   const members = servingMembers(record);
   return {
     ...findings,
@@ -48,7 +48,7 @@ export function withTopology(
     ...(epoch < (findings.first?.epoch ?? Infinity) && {
       first: { epoch, members: record.members.map(({ id }) => id) },
     }),
-    ...(isFounding && { foundedAtMs: atMs }),
+    ...(isInitial && { createdAtMs: atMs }),
     ...(hasOtherCopies && { hadOtherCopies: true }),
   };
 }
@@ -68,7 +68,7 @@ export function coverageOf(
 ): Coverage {
   const { topology, groups, copies } = period;
   const current = servingMembers(topology);
-  const sinceMs = Math.max(period.sinceMs, (findings.foundedAtMs ?? -Infinity) + foundingMs);
+  const sinceMs = Math.max(period.sinceMs, (findings.createdAtMs ?? -Infinity) + startupMs);
   const reasonOf = (id: string): string | undefined => {
     const admittedAtMs = findings.admittedAtMs[id];
     if (findings.trimmed.includes(id)) return 'does not reach back that far';

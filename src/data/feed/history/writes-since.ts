@@ -117,7 +117,7 @@ class Scan {
     return isLate || this.isReplaced || this.writes.length >= pageWrites;
   }
 
-  /** Returns what it has learned about the log once that is done, and undefined if the page is full first. */
+  /** Returns the findings once the log has been read, and undefined if the page is full first. */
   async #readLog(source: ChangeSource): Promise<Partial<Findings> | undefined> {
     const { clock } = this.#deps;
     const session = await source.open({ onLost: () => undefined });

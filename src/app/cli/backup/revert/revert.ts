@@ -90,6 +90,8 @@ function checkFlags(flags: Flags, keyspaces: readonly string[]): void {
   if (keyspaces.length === 0) throw new UsageError('--revert needs at least one --keyspace.');
   if (flags['prefix'] !== undefined && flags['key'] !== undefined)
     throw new UsageError('Use either --prefix or --key.');
+  if (flags['to'] !== undefined && flags['into-recreated'] !== undefined)
+    throw new UsageError('--into-recreated applies only to a backup FILE, not to --to.');
   // Ignoring --config could change another cluster than the one that it names.
   const misplaced = ['config', 'data-dir', 'replace', 'open'].find(
     (name) => flags[name] !== undefined,

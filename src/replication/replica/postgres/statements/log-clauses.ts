@@ -1,7 +1,7 @@
 import { lockMark } from './lock-clauses.ts';
 import { loggedOutcomes } from './statements.ts';
 
-/** What a write to `cells c` returns for `logWrites`, after `place` and `is_lock`. */
+/** The columns that a write to `cells c` returns for `logWrites`, after `place` and `is_lock`. */
 export const writtenColumns =
   'c.tenant, c.keyspace, c.key, c.token, c.siblings, c.context, c.outcomes';
 
