@@ -534,6 +534,8 @@ export type _LogRowInput = {
 export type _PastKeyInput = {
   /** The key. */
   readonly key: string;
+  /** The `writtenAtUs` of the key's intents that precede that time, but whose transactions locked other keys after it. */
+  readonly laterIntentsUs?: ReadonlyArray<number> | null | undefined;
   /** For each replica that lists one, its first write after that time. Without a time, the write since which the key is deleted there. */
   readonly rows: ReadonlyArray<_LogRowInput>;
   /** The time of the value, in microseconds since 1970. Default: the key's last value, even if it is deleted. */

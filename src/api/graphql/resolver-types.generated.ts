@@ -1728,6 +1728,7 @@ export type _PastEntry = {
 
 export type _PastKeyInput = {
   readonly key: Scalars['String']['input'];
+  readonly laterIntentsUs?: InputMaybe<ReadonlyArray<Scalars['Float']['input']>>;
   readonly rows: ReadonlyArray<_LogRowInput>;
   readonly timeUs?: InputMaybe<Scalars['Float']['input']>;
 };

@@ -4,6 +4,7 @@ import { createFeed, type Feed } from '../../data/feed/feed.ts';
 import type { FeedDeps } from '../../data/feed/feed-options.ts';
 import { isKeyMoving } from '../../data/feed/keyspaces/moves.ts';
 import { readCells } from '../../data/service/read/copies.ts';
+import { hasCommitted } from '../../data/service/transactions/resolve-transaction.ts';
 import { startTrimming } from '../../data/feed/trim.ts';
 import { decodeRecord } from '../../data/topology/record-codec.ts';
 import { topologyOf } from '../../data/topology/record.ts';
@@ -23,7 +24,7 @@ export interface AssembledFeed {
 
 /** Returns what the feed needs to know about placement, and other metadata. */
 export function feedTopology(assembled: AssembledStore) {
-  const { cluster, topology, directory, deps } = assembled;
+  const { cluster, topology, directory, deps, intents } = assembled;
   return {
     epoch: () => cluster.topology.epoch,
     topology: () => cluster.topology,
@@ -34,6 +35,7 @@ export function feedTopology(assembled: AssembledStore) {
       return { ...topologyOf(record), isInitial: epoch === 1 && !leaders && !queued };
     },
     cellsOf: (keyspace, key) => readCells(deps.clock, cluster.placeKey(keyspace, key)),
+    hasCommitted: (attempt) => hasCommitted(intents, attempt),
     onAdopted: (listener) => cluster.onAdopted(listener),
     refreshTopology: () => cluster.refresh(),
     moveLog() {

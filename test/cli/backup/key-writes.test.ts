@@ -27,3 +27,25 @@ test('the value before a write comes from the first row of each replica that is 
     [1, 'a1 b1 c0'],
   ]);
 });
+
+test('an unfinished intent counts as later if its transaction locked another key after the moment', () => {
+  const moment = new Moment(100);
+  const intent = { replica: 'r1', row: null, deleted: false, transactionId: 't' };
+  const writes = [
+    { ...intent, key: 'a', writtenAtUs: 90 },
+    { ...intent, key: 'b', writtenAtUs: 110 },
+  ];
+  for (const write of writes) moment.noteEarlier('bank', write);
+  for (const write of writes) moment.noteLater('bank', write);
+  const asked = writes
+    .filter((write) => moment.isBefore(write))
+    .map((write) => {
+      const summary = new KeyWrites(write.key, moment, Infinity);
+      summary.add(write);
+      return summary.atMoment();
+    });
+  expect(asked).toEqual([
+    { key: 'a', timeUs: 100, rows: [], laterIntentsUs: [90] },
+    { key: 'b', timeUs: 100, rows: [] },
+  ]);
+});

@@ -86,15 +86,6 @@ test("a user's open list shows the rows again", async () => {
   await column.shows('abc');
 });
 
-test('a deleted record that the backup lacks is named', async () => {
-  await write('Note', { namedOld: { title: 'a' } });
-  const file = await backUp();
-  await write('Note', { namedNew: { title: 'a' } });
-  await write('Note', { namedOld: null, namedNew: null });
-  const { err } = await revert(file, '--keyspace Note --prefix named --only-deleted --dry-run');
-  expect(err.match(/Note\/\w+/g)).toEqual(['Note/namedNew']);
-});
-
 test('records keep their generated ID, author and creation time, and counters and sets keep working', async () => {
   const token = await userToken(world.edge.url, { sub: 'ada' });
   const asAda = (query) =>
@@ -320,4 +311,31 @@ test('records are fitted to a model that has changed, or are reported', async ()
     memo: { name: 'a', rank: 5 },
   });
   expect((await revert(file, '--keyspace Memo --key fits')).counts).toEqual({ unchanged: 1 });
+});
+
+test('with --only-deleted, the logs supply the deleted records and links that the file lacks', async () => {
+  await write('Folder', { young1: {} });
+  const file = await backUp();
+  await write('Folder', { young2: {}, youngKept: {} });
+  await write('Sheet', { young1: { parentId: 'young1' }, young2: { parentId: 'young2' } });
+  await write('Pin', { young1: { parentId: 'young1' } });
+  const readAll = () =>
+    world.admin(
+      `{ ${['Folder', 'Sheet', 'Pin'].map(
+        (name) =>
+          `${name}: range(keyspace: "${name}", prefix: "young") { nodes { key current { value } } }`,
+      )} }`,
+    );
+  const saved = await readAll();
+  await write('Folder', { young1: null, young2: null });
+  await until(async () =>
+    expect(await readAll()).toMatchObject({
+      Sheet: { nodes: [] },
+      Pin: { nodes: [{ current: { value: { parentId: null } } }] },
+    }),
+  );
+  const args = '--keyspace Folder --prefix young --only-deleted --with-children';
+  expect(await revert(file, args)).toMatchObject({ code: 0, counts: { restored: 4, relinked: 1 } });
+  expect(await readAll()).toEqual(saved);
+  expect((await revert(file, args)).counts).toEqual({ unchanged: 5 });
 });

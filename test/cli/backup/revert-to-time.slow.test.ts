@@ -276,6 +276,44 @@ test('a key whose earlier value is unknown is named, and the command fails', asy
   expect(await read(keyspace)).toEqual({ a: 1 });
 });
 
+test.each([
+  ['committed', 'replaced_siblings', { a: 2, b: 2 }],
+  ['aborted', "replace(replaced_siblings, $2, repeat('0', length($2)))", { a: 1, b: 1 }],
+])(
+  'the replaced cells still have the intents of a transaction that %s',
+  async (_, siblings, expected) => {
+    const keyspace = await create(
+      'minimumWriteLevel: LINEARIZABLE, defaultWriteLevel: LINEARIZABLE',
+    );
+    await write(keyspace, { a: 1, b: 1 });
+    const writes = ['a', 'b'].map(
+      (key) => `{ put: { keyspace: "${keyspace}", key: "${key}", value: 2 } }`,
+    );
+    await world.admin(`mutation { transact(writes: [${writes}]) { applied } }`);
+    const finishes = `select key, replaced_siblings, replaced_context, replaced_outcomes from changes
+      where keyspace = $1 and replaced_siblings like '%attemptUs%'`;
+    await until(async () =>
+      expect((await onReplicas(finishes, [keyspace])).map(({ length }) => length)).toEqual([
+        2, 2, 2,
+      ]),
+    );
+    const [[{ replaced_siblings: locked }]] = await onReplicas(finishes, [keyspace]);
+    const [, transaction] = /"transaction":"(.+?)"/.exec(locked);
+    const time = await now();
+    await write(keyspace, { a: 3, b: null });
+    await now();
+    // As if no replica had seen the transaction end.
+    await onReplicas(
+      `update changes c set (replaced_siblings, replaced_context, replaced_outcomes) = (
+         select ${siblings}, replaced_context, replaced_outcomes from (${finishes}) f where f.key = c.key and $2::text <> '')
+       where keyspace = $1 and at > $3`,
+      [keyspace, transaction, time],
+    );
+    expect(await revert(time, `--keyspace ${keyspace} --accept-loss`)).toMatchObject({ code: 0 });
+    expect(await read(keyspace)).toEqual(expected);
+  },
+);
+
 test('a minority of the logs may be too short, but not a majority', async () => {
   const keyspace = await create();
   await write(keyspace, { a: 1 });

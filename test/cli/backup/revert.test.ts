@@ -213,13 +213,13 @@ test('a revert says that it cannot bring back a key that is newer than the backu
   for (const key of ['early', 'late']) await remove(keyspace, key);
   const named = '--key early --key late --key live --key never';
   const warning = `Warning: ${keyspace}/late was deleted or has expired, but is not in the backup, so it stays missing.`;
-  for (const [args, counts, warnings] of [
-    ['--only-deleted --dry-run', { restored: 1 }, []],
-    [`${named} --only-deleted`, { restored: 1 }, [warning]],
-    [`${named} --accept-loss`, { deleted: 1, unchanged: 3 }, [warning]],
+  for (const [args, ...expected] of [
+    ['--only-deleted --dry-run', 0, { restored: 1 }, []],
+    [`${named} --only-deleted`, 3, { restored: 1, skipped: 1 }, []],
+    [`${named} --accept-loss`, 0, { deleted: 1, unchanged: 3 }, [warning]],
   ]) {
-    const { code, err, ...result } = await revert(file, `--keyspace ${keyspace} ${args}`);
-    expect([code, result.counts, err.match(/^Warning.*/gm) ?? []]).toEqual([0, counts, warnings]);
+    const { code, err, counts } = await revert(file, `--keyspace ${keyspace} ${args}`);
+    expect([code, counts, err.match(/^Warning.*/gm) ?? []]).toEqual(expected);
     expect(err).toMatch(/as they were in the backup of \d{4}-.*created later.*--to TIME/s);
   }
 });

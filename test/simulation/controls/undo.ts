@@ -15,6 +15,15 @@ function withWrites(change: (writes: readonly object[]) => readonly object[]): (
   }));
 }
 
+const readsCurrentCells = withFeed((feed) => ({
+  pastEntries: (caller, name, keys) =>
+    feed.pastEntries(
+      caller,
+      name,
+      keys.map(({ key }) => ({ key, rows: [], timeUs: Number.MAX_SAFE_INTEGER })),
+    ),
+}));
+
 export const undoControls: readonly Control[] = [
   {
     name: 'a revert goes by the time of each version of a transaction',
@@ -34,13 +43,12 @@ export const undoControls: readonly Control[] = [
     name: 'a revert reads the current cells',
     scenario: 'undo',
     violation: /^wrong past/,
-    defects: withFeed((feed) => ({
-      pastEntries: (caller, name, keys) =>
-        feed.pastEntries(
-          caller,
-          name,
-          keys.map(({ key }) => ({ key, rows: [], timeUs: Number.MAX_SAFE_INTEGER })),
-        ),
-    })),
+    defects: readsCurrentCells,
+  },
+  {
+    name: "a revert reads the current cells of an application's records",
+    scenario: 'application',
+    violation: /^wrong past/,
+    defects: readsCurrentCells,
   },
 ];

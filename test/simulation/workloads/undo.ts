@@ -1,14 +1,11 @@
-import { readPastKeys } from '../../../src/app/cli/backup/revert/from-logs.ts';
 import { Moment } from '../../../src/app/cli/backup/revert/key-writes.ts';
-import { Spool } from '../../../src/app/cli/transfer/import/spool.ts';
-import { StoreError } from '../../../src/base/errors.ts';
 import type { Random } from '../../../src/base/runtime/random.ts';
 import { checkRestoredBank, type Restored } from '../checkers/transactions/backups.ts';
 import { checkPastNotes, type NoteWrite, type PastNotes } from '../checkers/undo.ts';
 import type { Scenario } from '../scenario.ts';
-import { GatewayKilled } from '../world/gateway.ts';
 import type { World } from '../world/world.ts';
 import { Failure } from './indexes/driver.ts';
+import { findPast } from './past-values.ts';
 import { Bank, bankKeyspaces } from './transactions/bank-client.ts';
 import { nameOf, sample } from './transactions/driver.ts';
 import { transactionScenario } from './transactions/scenario.ts';
@@ -77,50 +74,9 @@ class Undoer {
     this.banks.push({ name, ...at, values });
   }
 
-  /** Returns undefined if the command would fail. */
-  async #find(names: readonly string[], moment: Moment, { keys, onlyDeleted = false }) {
-    const client = { request: (query, variables) => this.#request(query, variables) };
-    const revert = {
-      ctx: { clock: this.#world.gateways[0].process.clock },
-      spool: new Spool(),
-      scope: { keyspaces: new Set(names), keys },
-      targets: { links: [], get: async (keyspace) => ({ keyspace, client }) },
-      children: new Set(),
-      policy: { onlyDeleted },
-    };
-    try {
-      const found = new Map();
-      for (const { target, pending, keys: saved } of await readPastKeys(revert, moment)) {
-        const set = (key, values) => found.set(nameOf({ keyspace: target.keyspace, key }), values);
-        for (const key of pending) set(key, null);
-        for (const { key, versions, wasLive } of saved)
-          set(
-            key,
-            wasLive && versions.length > 0 ? 'live' : versions.map(({ json }) => JSON.parse(json)),
-          );
-      }
-      return found;
-    } catch (error) {
-      const isRefusal = /^Nothing was changed/.test(error.message);
-      if (!isRefusal && !(error instanceof StoreError) && !(error instanceof GatewayKilled))
-        throw error;
-      this.#world.note(`a revert fails: ${error.message}`);
-      return undefined;
-    }
-  }
-
-  /** Stands in for the resolvers. Each request goes to any gateway. */
-  async #request(query: string, { name, time, ...args }) {
-    const gateway = this.#driver.gateway();
-    const { feed } = gateway;
-    const result = await gateway.ask(async () => {
-      if (query.includes('writesSince'))
-        return feed.writesSince(caller, name, { ...args, timeMs: Date.parse(time) });
-      return (await feed.pastEntries(caller, name, args.keys)).map(({ versions }) => ({
-        versions: versions?.map(({ value }) => ({ value: { text: value } })),
-      }));
-    });
-    return { keyspace: { result } };
+  #find(names: readonly string[], moment: Moment, options) {
+    const gateway = () => this.#driver.gateway();
+    return findPast(this.#world, { ...options, names, moment, gateway, caller });
   }
 }
 

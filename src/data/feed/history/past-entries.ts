@@ -12,6 +12,7 @@ import { charsOf } from '../../../replication/replica/guard/traffic.ts';
 import { readMeterOf } from '../../../replication/replica/read-meter.ts';
 import { ReplicaError } from '../../../replication/replica/replica.ts';
 import type { ReplacedCell } from '../../../replication/replica/undo-log.ts';
+import { committedView } from '../../../replication/transactions/committed-view.ts';
 import { checkKey } from '../../metadata/keyspaces/key-checks.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { convergenceOf } from '../../metadata/policies.ts';
@@ -64,23 +65,42 @@ export async function readPastEntries(
     const cells = others.length > 0 ? await deps.cellsOf?.(keyspace, key) : undefined;
     const current = others.flatMap((id) => cells?.get(id) ?? []);
     const states = await earlierStates(deps, keyspace, past, { replaced, current });
-    const cell = states.reduce(convergenceOf(keyspace).join, emptyCell);
-    const entry = await toEntryInTurn(deps.clock, { keyspace, key }, { cell, nowMs: 0 });
-    const isKnown =
-      states.length >= majority(Math.min(primaries.length, keyspace.replicationFactor)) &&
-      !mayLackCommit(cell, past);
-    entries[index] = { key, versions: isKnown ? versionsToRestore(entry) : null };
+    const cell =
+      states.length >= majority(Math.min(primaries.length, keyspace.replicationFactor))
+        ? await withCommit(deps, states.reduce(convergenceOf(keyspace).join, emptyCell), past)
+        : undefined;
+    const entry = cell && (await toEntryInTurn(deps.clock, { keyspace, key }, { cell, nowMs: 0 }));
+    entries[index] = { key, versions: entry ? versionsToRestore(entry) : null };
   });
   const refusal = readMeterOf(tenant)?.refusal;
   if (refusal) throw refusal;
   return entries;
 }
 
-/** A replica can miss the end of a transaction, so that the next write replaces a cell that still has the intent. */
-function mayLackCommit(cell: Cell, { rows, timeUs }: PastKey): boolean {
-  const version = intentOf(cell)?.write?.version;
-  if (!version || rows.length === 0) return false;
-  return typeof timeUs === 'number' ? version.writtenAtUs <= timeUs : version.value !== null;
+/**
+ * Applies the intent of an earlier transaction that has committed. A replica can miss the end of a transaction, so that
+ * the next write replaces a cell that still has the intent. Returns undefined if the outcome is unknown.
+ */
+async function withCommit(deps: UndoDeps, cell: Cell, past: PastKey): Promise<Cell | undefined> {
+  const intent = intentOf(cell);
+  if (!intent?.write || !isEarlier(intent.write.version, past)) return cell;
+  const wasWritten = past.rows.length > 0;
+  // The last value is the one before any deletion, and a key that still exists needs none.
+  if (typeof past.timeUs !== 'number' && (!wasWritten || intent.write.version.value === null))
+    return cell;
+  const hasCommitted = await deps.hasCommitted?.(intent);
+  if (hasCommitted) return committedView(cell);
+  // The attempt can still commit, unless a later write has ended it.
+  return hasCommitted === false && wasWritten ? cell : undefined;
+}
+
+function isEarlier(
+  version: Pick<Sibling, 'writtenAtUs'> | undefined,
+  { timeUs, laterIntentsUs }: PastKey,
+): boolean {
+  if (!version) return true;
+  const { writtenAtUs } = version;
+  return writtenAtUs <= (timeUs ?? Infinity) && !laterIntentsUs?.includes(writtenAtUs);
 }
 
 function checkKeys(keys: readonly PastKey[]): void {
@@ -103,20 +123,18 @@ function checkKeys(keys: readonly PastKey[]): void {
 async function earlierStates(
   { clock }: UndoDeps,
   keyspace: Keyspace,
-  { key, timeUs }: PastKey,
+  past: PastKey,
   found: { replaced: readonly (ReplacedCell | undefined)[]; current: readonly Cell[] },
 ): Promise<readonly Cell[]> {
+  const { key, timeUs } = past;
   if (found.replaced.some((row) => row?.key !== key)) return [];
-  const limitUs = timeUs ?? Infinity;
   // A move copies cells without logging them, so even the first row of a replica can replace a newer version.
-  const isEarlier = (cell: Cell): boolean => (newestVersion(cell)?.writtenAtUs ?? 0) <= limitUs;
-  const states = found.replaced.flatMap((row) => row?.cell ?? []).filter(isEarlier);
+  const precedes = (cell: Cell): boolean => isEarlier(newestVersion(cell), past);
+  const states = found.replaced.flatMap((row) => row?.cell ?? []).filter(precedes);
   if (states.length === 0 && found.replaced.length > 0) return [];
-  for (const cell of found.current.filter(isEarlier)) {
-    // The transaction may have committed, which its key does not show yet.
-    if ((intentOf(cell)?.write?.version.writtenAtUs ?? Infinity) <= (timeUs ?? 0)) return [];
+  for (const cell of found.current.filter(precedes)) {
     const { live } = await toEntryInTurn(clock, { keyspace, key }, { cell, nowMs: 0 });
-    if (limitUs < Infinity || live.length > 0 || !newestVersion(cell)) states.push(cell);
+    if (typeof timeUs === 'number' || live.length > 0 || !newestVersion(cell)) states.push(cell);
   }
   return states;
 }

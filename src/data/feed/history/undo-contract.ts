@@ -35,6 +35,8 @@ export interface PastKey {
   /** For each replica that has one, its first row with a version after `timeUs`. Without a time, the row since which the key is deleted there. */
   readonly rows: readonly { readonly replica: string; readonly row: number }[];
   readonly timeUs?: number | null | undefined;
+  /** The times of the key's intents that precede `timeUs`, but whose transactions locked other keys after it. */
+  readonly laterIntentsUs?: readonly number[] | null | undefined;
 }
 
 export interface PastEntry {

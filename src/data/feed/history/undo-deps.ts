@@ -1,4 +1,5 @@
 import type { Cell } from '../../../replication/causality/cell.ts';
+import type { TransactionAttempt } from '../../../replication/causality/intent.ts';
 import type { Topology } from '../../../replication/placement/membership.ts';
 import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
@@ -18,4 +19,6 @@ export interface UndoDeps extends HolderDeps {
   readonly topologyIn?: (cell: Cell) => LoggedTopology | undefined;
   /** Returns the key's cell on each primary that responds, by replica. It repairs nothing. */
   readonly cellsOf?: (keyspace: Keyspace, key: string) => Promise<ReadonlyMap<string, Cell>>;
+  /** Reports whether an attempt has committed so far. Returns undefined if that cannot be determined. */
+  readonly hasCommitted?: (attempt: TransactionAttempt) => Promise<boolean | undefined>;
 }

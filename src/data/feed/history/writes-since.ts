@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../../base/errors.ts';
+import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import { intentOf } from '../../../replication/causality/cell.ts';
 import { keyAfter } from '../../../replication/placement/key-bounds.ts';
 import { createTopology, type Topology } from '../../../replication/placement/membership.ts';
@@ -16,12 +17,16 @@ import { newestVersion } from './past-entries.ts';
 import type { LoggedWrite, WritePage, WritesSinceArguments } from './undo-contract.ts';
 import type { UndoDeps } from './undo-deps.ts';
 
-/** The state of a scan, which reads the logs one after another. */
+/** The state of a scan. */
 interface Cursor {
-  /** The first is being read, within `window`. */
-  readonly replicas: readonly string[];
-  readonly window?: ScanWindow | undefined;
+  /** The logs that have not been read to their end, with the rest of each that has been started. */
+  readonly logs: readonly Log[];
   readonly findings: Findings;
+}
+
+interface Log {
+  readonly id: string;
+  readonly window?: ScanWindow | undefined;
 }
 
 /** A transaction with a version after the time can have others this long before it: its timeout, and clock skew. */
@@ -29,6 +34,7 @@ const marginMs = 35_000;
 const maxSkewMs = 5_000;
 const pageWrites = 2_000;
 const pageMs = 1_000;
+const maxConcurrentLogs = 3;
 
 /**
  * Lists the writes whose versions are newer than a time, and those of transactions shortly before it. Throws
@@ -49,14 +55,14 @@ export async function readWritesSince(
   const sources = deps.sources().filter(({ id }) => canServe(id));
   const cursor = after
     ? (JSON.parse(signer.verify('cursor', boundTo, after, 'after')) as Cursor)
-    : { replicas: sources.map(({ id }) => id), findings: noFindings };
+    : { logs: sources.map(({ id }) => ({ id })), findings: noFindings };
   const scan = new Scan(deps, keyspace, args, cursor);
   await scan.readPage(sources);
   const { writes, isReplaced } = scan;
   const page = { writes, endCursor: null, unreadReplicas: [], problem: null };
   if (isReplaced)
     return { ...page, problem: `Keyspace "${keyspace.name}" was dropped or replaced since then.` };
-  if (scan.cursor.replicas.length > 0)
+  if (scan.cursor.logs.length > 0)
     return { ...page, endCursor: signer.sign('cursor', boundTo, JSON.stringify(scan.cursor)) };
   const { unread, problem = null } = scan.coverage();
   return { ...page, unreadReplicas: unread, problem };
@@ -95,12 +101,13 @@ class Scan {
   }
 
   async readPage(sources: readonly ChangeSource[]): Promise<void> {
-    while (this.cursor.replicas.length > 0 && !this.#isFull()) {
-      const [id, ...replicas] = this.cursor.replicas;
-      const source = sources.find((one) => one.id === id);
-      const found = source ? await this.#readLog(source).catch(findNothing) : {};
-      if (found) this.cursor = { replicas, findings: { ...this.cursor.findings, ...found } };
-    }
+    await forEachLimited(this.cursor.logs, maxConcurrentLogs, async (log) => {
+      if (this.#isFull()) return;
+      const source = sources.find(({ id }) => id === log.id);
+      const rest = source && (await this.#readLog(source, log).catch(giveUp));
+      const logs = this.cursor.logs.flatMap((one) => (one === log ? (rest ?? []) : one));
+      this.cursor = { ...this.cursor, logs };
+    });
   }
 
   coverage() {
@@ -117,26 +124,37 @@ class Scan {
     return isLate || this.isReplaced || this.writes.length >= pageWrites;
   }
 
-  /** Returns the findings once the log has been read, and undefined if the page is full first. */
-  async #readLog(source: ChangeSource): Promise<Partial<Findings> | undefined> {
+  /** Returns the rest of the log, if the page is full before its end. */
+  async #readLog(source: ChangeSource, { id, window }: Log): Promise<Log | undefined> {
     const { clock } = this.#deps;
     const session = await source.open({ onLost: () => undefined });
     try {
-      do {
+      for (let rest = window; ;) {
         const ageMs = clock.nowMs() - this.#timeMs + marginMs;
-        const { window, findings } = this.cursor;
-        const step = await session.scan({ ranges: this.#ranges, ageMs, window });
-        if (!step.isComplete) return { trimmed: [...findings.trimmed, source.id] };
-        const admitted = { [source.id]: Math.round(clock.nowMs() - step.statusAgeMs) };
-        for (const row of step.rows) await this.#add(source.id, row);
-        this.cursor = { ...this.cursor, window: step.window };
-        if (step.window.after >= step.window.last)
-          return { admittedAtMs: { ...findings.admittedAtMs, ...admitted } };
-      } while (!this.#isFull());
-      return undefined;
+        const step = await session.scan({ ranges: this.#ranges, ageMs, window: rest });
+        if (!step.isComplete) {
+          this.#note((findings) => ({ ...findings, trimmed: [...findings.trimmed, id] }));
+          return undefined;
+        }
+        const admitted = { [id]: Math.round(clock.nowMs() - step.statusAgeMs) };
+        for (const row of step.rows) await this.#add(id, row);
+        rest = step.window;
+        if (rest.after >= rest.last) {
+          this.#note((findings) => ({
+            ...findings,
+            admittedAtMs: { ...findings.admittedAtMs, ...admitted },
+          }));
+          return undefined;
+        }
+        if (this.#isFull()) return { id, window: rest };
+      }
     } finally {
       session.close();
     }
+  }
+
+  #note(change: (findings: Findings) => Findings): void {
+    this.cursor = { ...this.cursor, findings: change(this.cursor.findings) };
   }
 
   async #add(replica: string, row: ScannedRow): Promise<void> {
@@ -177,13 +195,13 @@ class Scan {
     if (!record) return;
     const id = `${tenant}/${storageName}`;
     const hasOtherCopies = !isDeepStrictEqual(record.copies?.[id], this.#topology.copies?.[id]);
-    const findings = withTopology(this.cursor.findings, record, { atMs, hasOtherCopies });
-    this.cursor = { ...this.cursor, findings };
+    this.#note((findings) => withTopology(findings, record, { atMs, hasOtherCopies }));
   }
 }
 
-function findNothing(error: unknown): Partial<Findings> {
-  if (error instanceof ReplicaError) return {};
+/** A log without findings counts as unread. */
+function giveUp(error: unknown): undefined {
+  if (error instanceof ReplicaError) return undefined;
   throw error;
 }
 

@@ -23,6 +23,7 @@ import { SimulatedDriver, tenant } from './simulated-driver.ts';
 import { Team } from './team.ts';
 import { trapsOf } from './traps.ts';
 import { allModels, triggersOf } from './triggers.ts';
+import { undoDeletion } from './undo-deletion.ts';
 import { Cards } from './cards.ts';
 import { Marks, readMarks } from './marks.ts';
 
@@ -60,7 +61,7 @@ export const application: Scenario = {
   name: 'application',
   guarantee: 'a typed application loses and leaks nothing',
   checker:
-    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers',
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers; a revert finds the deleted records',
   setting: {
     weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
     requestMs: 600,
@@ -84,7 +85,10 @@ export const application: Scenario = {
     await recover(world);
     await app.insistOnPush('withoutDraft');
   },
-  afterwards: (world) => secondPhase(world),
+  async afterwards(world) {
+    await secondPhase(world);
+    if (world.admit()) await undoDeletion(applicationOf(world), world);
+  },
   check(world) {
     const { app, purged } = runs.get(world)!;
     const { calls } = triggersOf(world);

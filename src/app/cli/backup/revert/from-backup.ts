@@ -1,10 +1,10 @@
 /** Plans a revert to the values in a backup. */
-import type { LoggedWrite } from '../../../../data/feed/history/undo-contract.ts';
 import { tenantNameOf } from '../../../../security/tenancy/principal.ts';
 import type { Flags } from '../../args.ts';
+import { RejectedError } from '../../client/graphql-client.ts';
 import type { CliContext } from '../../context.ts';
 import { printable } from '../../output/printable.ts';
-import { SpooledList } from '../../transfer/write/spooled-list.ts';
+import { refOf } from '../../transfer/write/change.ts';
 import { openBackup, type BackupSource } from '../backup-source.ts';
 import {
   isIncomplete,
@@ -14,7 +14,10 @@ import {
   type BackupSummary,
   type KeyspaceSummary,
 } from '../verify.ts';
-import { canReadLogs, scanWrites } from './log-queries.ts';
+import { readPastKeys, unknownReason } from './from-logs.ts';
+import { Moment } from './key-writes.ts';
+import { canReadLogs, UnknownWritesError } from './log-queries.ts';
+import type { PastKeys } from './past-keys.ts';
 import type { Plan } from './plan.ts';
 import {
   candidatesOf,
@@ -22,13 +25,19 @@ import {
   findNewKeys,
   isInScope,
   readSavedKeys,
+  withoutKeys,
+  type Ancestors,
   type SavedKeyspace,
 } from './saved-keys.ts';
 import type { Revert, RevertSource } from './source.ts';
-import type { Target } from './targets.ts';
 
-/** The warnings about keys that a backup lacks stop here. */
-const maxExamined = 1_000;
+/** The keys of the file, and the parents among them. */
+interface Saved {
+  readonly lists: readonly SavedKeyspace[];
+  readonly ancestors: Ancestors;
+}
+
+const absentReason = 'was deleted or has expired, but is not in the backup, so it stays missing.';
 
 /** Verifies the whole file. */
 export async function backupSource(
@@ -42,7 +51,7 @@ export async function backupSource(
     throw error;
   });
   let selected: readonly KeyspaceSummary[] = [];
-  let missing: readonly string[] = [];
+  let usedLogs = false;
   return {
     repetition: 'the command',
     async check(caller, client) {
@@ -60,17 +69,21 @@ export async function backupSource(
     },
     async fill(plan, revert) {
       selected = selectKeyspaces(summary, revert);
-      missing = await fillPlan(plan, { source, selected, time: summary.time }, revert);
+      const saved = await fillPlan(plan, { source, selected }, revert);
+      const later = await readLaterKeys(summary.time, revert);
+      usedLogs = later !== undefined;
+      await addLaterKeys(plan, { saved, later: later ?? [] }, revert);
+      for (const list of saved.lists) await reportAbsent(list, later ?? [], revert);
     },
     explain() {
       const lines = [
-        ...missing.map(
-          (id) =>
-            `Warning: ${printable(id)} was deleted or has expired, but is not in the backup, so it stays missing.`,
-        ),
         `Keys return as they were in the backup of ${printable(summary.time)}.`,
-        'It lacks later edits, and keys that were created later and then deleted.',
-        'To recover those from the change logs, pass --to TIME instead of the file.',
+        ...(usedLogs
+          ? ['Deleted keys that it lacks return from the change logs, with their last values.']
+          : [
+              'It lacks later edits, and keys that were created later and then deleted.',
+              'To recover those from the change logs, pass --to TIME instead of the file.',
+            ]),
       ];
       ctx.printErr(`${lines.join('\n')}\n`);
       return reportCoverage(selected, ctx);
@@ -102,16 +115,11 @@ function selectKeyspaces(
   return saved;
 }
 
-/** Returns the IDs of deleted keys that it cannot bring back. */
 async function fillPlan(
   plan: Plan,
-  {
-    source,
-    selected,
-    time,
-  }: { source: BackupSource; selected: readonly KeyspaceSummary[]; time: string },
+  { source, selected }: { source: BackupSource; selected: readonly KeyspaceSummary[] },
   revert: Revert,
-): Promise<readonly string[]> {
+): Promise<Saved> {
   const { ctx, spool, targets, scope, children, policy } = revert;
   const lists = await readSavedKeys(source.records(), {
     tenant: selected[0]?.tenant ?? '',
@@ -127,7 +135,6 @@ async function fillPlan(
     saved.push({ target: await targets.get(name), keys: lists.get(name) ?? [] });
   const ancestors =
     children.size > 0 ? findAncestors(saved, scope, targets) : new Map<string, number>();
-  const missing: string[] = [];
   for (const one of saved) {
     const { target, keys } = one;
     if (scope.keyspaces.has(target.keyspace) && !policy.onlyDeleted && !policy.keepsNew) {
@@ -139,37 +146,62 @@ async function fillPlan(
       await plan.add(target, await findNewKeys(live, keys, spool), policy);
     }
     await plan.add(target, candidatesOf(one, scope, ancestors), policy);
-    missing.push(...(await findUnrecoverable(one, time, revert)));
   }
-  return missing;
+  return { lists: saved, ancestors };
 }
 
-/** Returns the IDs of some selected keys that are deleted, and that the backup lacks. */
-async function findUnrecoverable(
-  { target, keys }: SavedKeyspace,
+/** With `--only-deleted`, returns the last values of the keys that were written since the backup, if the logs have them. */
+async function readLaterKeys(
   time: string,
   revert: Revert,
-): Promise<Iterable<string>> {
-  const { scope, spool, targets } = revert;
-  const { keyspace } = target;
-  if (!scope.keyspaces.has(keyspace)) return [];
-  const deleted = scope.keys ?? (await deletedSince(target, time, revert));
-  const absent = Iterator.from(await findNewKeys(deleted, keys, spool)).take(maxExamined);
-  const names = new Set(absent.map(({ key }) => key));
-  return targets.findDeleted([...names].map((key) => ({ keyspace, key })));
+): Promise<readonly PastKeys[] | undefined> {
+  if (!revert.policy.onlyDeleted || !canReadLogs(revert.caller)) return undefined;
+  try {
+    return await readPastKeys(revert, new Moment(Date.parse(time) * 1_000));
+  } catch (error) {
+    // The clock of the backup can be ahead of the cluster's.
+    const isFuture = error instanceof RejectedError && error.code === 'BAD_USER_INPUT';
+    if (error instanceof UnknownWritesError || isFuture) return undefined;
+    throw error;
+  }
 }
 
-/** A range cannot list deleted keys, so this asks the logs. It finds none without the ADMIN role, or past their age. */
-async function deletedSince(
-  target: Target,
-  time: string,
-  { ctx: { clock }, caller, scope: { prefix }, spool, policy }: Revert,
-): Promise<Iterable<string>> {
-  if (!policy.onlyDeleted || !canReadLogs(caller)) return [];
-  const keys = new SpooledList<string>(spool);
-  const onWrite = ({ key, deleted }: LoggedWrite): void => {
-    if (deleted) keys.push(key);
-  };
-  await scanWrites(target, { time, prefix }, { clock, onWrite }).catch(() => undefined);
-  return keys;
+/** Brings back the deleted keys, and the cleared links, that the file does not provide. */
+async function addLaterKeys(
+  plan: Plan,
+  { saved, later }: { readonly saved: Saved; readonly later: readonly PastKeys[] },
+  { scope, spool, targets, children, policy, report }: Revert,
+): Promise<void> {
+  const ancestors =
+    children.size > 0 ? findAncestors(later, scope, targets) : new Map<string, number>();
+  for (const past of later) {
+    const { target } = past;
+    const { keyspace } = target;
+    const list = saved.lists.find((one) => one.target.keyspace === keyspace);
+    const planned = () => (list ? candidatesOf(list, scope, saved.ancestors) : []);
+    const unknown = past.pending.values().map((key) => ({ key }));
+    for (const { key } of withoutKeys(unknown, planned(), spool))
+      report.add({ keyspace, key, stored: [], versions: [] }, 'skipped', unknownReason);
+    const damaged = candidatesOf(past, scope, ancestors).filter(
+      ({ deletedUs = Infinity, links }) => deletedUs < Infinity || links.length > 0,
+    );
+    await plan.add(target, withoutKeys(damaged, planned(), spool), policy);
+  }
+}
+
+/** Names each `--key` that is deleted, and that neither the file nor the logs have. */
+async function reportAbsent(
+  { target: { keyspace }, keys }: SavedKeyspace,
+  later: readonly PastKeys[],
+  { ctx, scope, spool, targets, policy, report }: Revert,
+): Promise<void> {
+  if (!scope.keys || !scope.keyspaces.has(keyspace)) return;
+  const past = later.find(({ target }) => target.keyspace === keyspace);
+  const named = Iterator.from(past?.missing ?? scope.keys).map((key) => ({ keyspace, key }));
+  for (const id of await targets.findDeleted([...withoutKeys(named, keys, spool)])) {
+    const change = { ...refOf(id), stored: [], versions: [] };
+    // Any other revert returns to the backup's moment, at which the key did not exist.
+    if (policy.onlyDeleted) report.add(change, 'skipped', `It ${absentReason}`);
+    else ctx.printErr(`Warning: ${printable(id)} ${absentReason}\n`);
+  }
 }

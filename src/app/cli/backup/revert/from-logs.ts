@@ -20,8 +20,8 @@ import type { Revert, RevertSource } from './source.ts';
 const maxRetries = 2;
 const maxConcurrentLists = 32;
 
-const unknownReason =
-  'Its earlier value is unknown, because a gateway of an older release wrote it, too few of its replicas responded, or their logs lack the end of a transaction. Try again, or take the value from "history" or a backup.';
+export const unknownReason =
+  'Its earlier value is unknown, because a gateway of an older release wrote it, or too few replicas responded. Try again, or take the value from "history" or a backup.';
 
 const missingReason =
   'It has had no value since that time. Check the key, or choose an earlier time.';

@@ -46,6 +46,8 @@ export class KeyWrites {
   readonly #first = new Map<string, Row>();
   /** The row that deleted the key, for each replica on which it has not been written since. */
   readonly #deletions = new Map<string, Row>();
+  /** The times of the intents that count as later only because of their transactions' other keys. */
+  readonly #intentsUs = new Set<number>();
   readonly #steps: (Row & { readonly writtenAtUs: number })[] = [];
 
   /** `steps` covers the writes from `stepsFromUs` on. */
@@ -56,7 +58,10 @@ export class KeyWrites {
   }
 
   add({ replica, row, writtenAtUs, deleted }: LoggedWrite): void {
-    if (row === null) return;
+    if (row === null) {
+      if (writtenAtUs <= this.#timeUs) this.#intentsUs.add(writtenAtUs);
+      return;
+    }
     if (!deleted) this.#deletions.delete(replica);
     else if (!this.#deletions.has(replica)) this.#deletions.set(replica, { replica, row });
     if (deleted) this.deletedUs = Math.min(this.deletedUs, writtenAtUs);
@@ -72,7 +77,8 @@ export class KeyWrites {
 
   /** Asks for the value at the moment. */
   atMoment(): PastKey {
-    return { key: this.key, timeUs: this.#timeUs, rows: [...this.#first.values()] };
+    const past = { key: this.key, timeUs: this.#timeUs, rows: [...this.#first.values()] };
+    return this.#intentsUs.size > 0 ? { ...past, laterIntentsUs: [...this.#intentsUs] } : past;
   }
 
   /** Asks for the value that the key has, or had before it was deleted. */

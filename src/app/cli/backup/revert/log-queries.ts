@@ -24,6 +24,9 @@ const writesQuery = `query ($name: String!, $time: DateTime!, $prefix: String, $
 const pastQuery = `query ($name: String!, $keys: [_PastKeyInput!]!) {
   keyspace(name: $name) { result: pastEntries(keys: $keys) { versions { value expiresAt } } } }`;
 
+/** The logs cannot show which keys were written since a time. */
+export class UnknownWritesError extends Error {}
+
 export function canReadLogs({ role }: Caller): boolean {
   return role === 'ADMIN' || role === 'OPERATOR';
 }
@@ -37,7 +40,7 @@ export async function scanWrites(
   for (let after: string | null = null; ;) {
     const page: WritePage = await ask(target, clock, writesQuery, { ...selection, after });
     if (page.problem !== null)
-      throw new Error(
+      throw new UnknownWritesError(
         `Nothing was changed: the writes to "${target.keyspace}" since ${selection.time} are not known. ${page.problem} If replicas are down, start them and try again. Otherwise choose a later time, or revert to a backup.`,
       );
     page.writes.forEach(onWrite);
@@ -78,7 +81,9 @@ async function ask<T>(
   ).catch((error: unknown) => {
     if (!(error instanceof RejectedError) || error.code !== 'GRAPHQL_VALIDATION_FAILED')
       throw error;
-    throw new Error('The gateway is too old for --to. Upgrade it, or revert to a backup.');
+    throw new UnknownWritesError(
+      'The gateway is too old for --to. Upgrade it, or revert to a backup.',
+    );
   });
   if (!keyspace) throw new Error(`Keyspace "${name}" was dropped during the revert.`);
   return keyspace.result;

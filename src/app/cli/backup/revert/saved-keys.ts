@@ -150,19 +150,29 @@ export function* candidatesOf(
   }
 }
 
-/** Returns the `live` keys that the backup lacks. The two come in different orders, so this is a hash join on disk. */
+/** Returns the `live` keys that the backup lacks. */
 export async function findNewKeys(
   live: AsyncIterable<string> | Iterable<string>,
   saved: Iterable<SavedKey>,
   spool: Spool,
 ): Promise<Iterable<Candidate>> {
-  const [savedKeys, liveKeys] = [new KeyBuckets<string>(spool), new KeyBuckets<string>(spool)];
-  for (const { key } of saved) savedKeys.push(key, key);
-  for await (const key of live) liveKeys.push(key, key);
-  return liveKeys.buckets.values().flatMap((bucket, index) => {
-    const known = new Set(savedKeys.buckets[index]);
-    return [...bucket]
-      .filter((key) => !known.has(key))
-      .map((key) => ({ key, versions: [], isInScope: true, isDescendant: false, links: [] }));
+  const keys = new SpooledList<{ readonly key: string }>(spool);
+  for await (const key of live) keys.push({ key });
+  const absent = { versions: [], isInScope: true, isDescendant: false, links: [] };
+  return withoutKeys(keys, saved, spool).map(({ key }) => ({ key, ...absent }));
+}
+
+/** Returns the items whose keys are not among `others`. The two come in any order, so this is a hash join on disk. */
+export function withoutKeys<Item extends { readonly key: string }>(
+  items: Iterable<Item>,
+  others: Iterable<{ readonly key: string }>,
+  spool: Spool,
+): IteratorObject<Item> {
+  const [wanted, unwanted] = [new KeyBuckets<Item>(spool), new KeyBuckets<string>(spool)];
+  for (const item of items) wanted.push(item.key, item);
+  for (const { key } of others) unwanted.push(key, key);
+  return wanted.buckets.values().flatMap((bucket, index) => {
+    const known = new Set(unwanted.buckets[index]);
+    return Iterator.from(bucket).filter(({ key }) => !known.has(key));
   });
 }
