@@ -26,6 +26,7 @@ const sdl = `
     venue: Venue @belongsTo(field: "venueId", onDelete: CASCADE)
     main: Gig @belongsTo(field: "mainId", onDelete: SET_NULL)
   }
+  type Seat @model { id: ID!  code: Int @unique  note: String }
   type Note @model { id: ID!  authorId: ID! @createdBy  topic: String @immutable }`;
 const assembled = openOverMemory({ requestMs: 20_000 });
 let edge;
@@ -173,15 +174,25 @@ describe('a field that the file lacks', () => {
     ['stays in an embedded object', 'id,address_zip\nv,\n', { ...venue, address: { city: 'Ulm' } }],
     ['stays with JSON', '{"id":"v","address":{"zip":"2"}}', { ...venue, address: { zip: '2' } }],
     [
-      'is reset if a later row names it',
-      '{"id":"v","name":"B"}\n{"id":"w","name":"B","listed":false}',
-      { ...venue, ...reset },
+      'stays if a later row names it',
+      '{"id":"v","name":"B"}\n{"id":"w","name":"B","listed":true,"seats":1,"address_zip":"2"}',
+      { ...venue, name: 'B' },
     ],
     [
-      'is reset if a skipped row names it',
-      '{"id":"w","name":"B","listed":false}\n{"id":"v","name":"B"}',
-      { ...venue, ...reset },
-      ['--skip', '1'],
+      'stays if an earlier row names it',
+      '[{"id":"w","name":"B","listed":true,"seats":1,"address":null},{"id":"v","name":"B"}]',
+      { ...venue, name: 'B' },
+    ],
+    [
+      'stays in a Firestore document',
+      '{"w":{"name":"B","seats":1},"v":{"name":"B"}}',
+      { ...venue, name: 'B' },
+      ['--unwrap', 'firestore'],
+    ],
+    [
+      'stays beside a null, which erases',
+      '{"id":"v","seats":null}\n{"id":"w","name":"B"}',
+      { ...venue, seats: undefined },
     ],
     ['is reset with --replace', 'id,name\nv,B\n', reset, ['--replace']],
     ['is reset by an export', '{"key":"v","value":{"name":"B","listed":true}}', reset],
@@ -194,11 +205,26 @@ describe('a field that the file lacks', () => {
 
   test.each([
     ['in a new record', 'id,seats\nnew,1\n'],
-    ['if a later row names it', '{"id":"old","seats":1}\n{"id":"new","name":"B"}'],
+    ['if another row names it', '{"id":"new","seats":1}\n{"id":"old","name":"B"}'],
   ])('is still required %s', async (_name, file) => {
     await load('Venue', 'id,name\nold,A\n');
     const { counts, message } = await load('Venue', file);
     expect([counts, message]).toEqual([undefined, expect.stringMatching(/"name" is required/)]);
+  });
+
+  test('keeps its unique value, in the check and in a row that waits for another', async () => {
+    await load('Seat', 'id,code,note\na,1,x\nb,2,y\nc,3,z\n');
+    for (const options of [['--dry-run'], []]) {
+      const taken = await load('Seat', '{"id":"a","note":"n"}\n{"id":"b","code":1}', options);
+      expect(taken.message).toMatch(/^Line 2: .*\nNothing was written/);
+    }
+    const file = '{"id":"a","code":2}\n{"id":"b","code":4}\n{"id":"c","note":"n"}';
+    expect((await load('Seat', file)).counts).toMatchObject({ written: 3 });
+    expect(await Promise.all([...'abc'].map((id) => recordOf('Seat', id)))).toEqual([
+      { code: 2, note: 'x' },
+      { code: 4, note: 'y' },
+      { code: 3, note: 'n' },
+    ]);
   });
 
   test('is not guessed from versions that disagree', async () => {

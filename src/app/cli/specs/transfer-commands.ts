@@ -36,7 +36,7 @@ export const transferCommands = {
       },
       'dry-run': { help: 'Check the file, and write nothing' },
       replace: {
-        help: 'Models: Reset the fields that the file lacks, instead of keeping their stored values',
+        help: 'Models: Reset the fields that a row lacks, instead of keeping their stored values',
       },
       'import-id': {
         value: 'TEXT',

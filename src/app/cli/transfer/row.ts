@@ -31,7 +31,7 @@ export interface Row {
   readonly problems?: readonly FileError[];
   /** The fields for which a table's row has a column or member. Not set for the whole `value` of an export. */
   readonly namedFields?: readonly FieldPath[];
-  /** The fields that the entire file lacks. An existing record keeps its values for them. */
+  /** The fields that the row lacks. An existing record keeps its values for them. */
   readonly keptFields?: readonly FieldPath[];
 }
 

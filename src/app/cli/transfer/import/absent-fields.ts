@@ -1,4 +1,4 @@
-/** Lets a table update only the fields that it has, as an SQL upsert does. */
+/** Lets a row update only the fields that it has, as an SQL upsert does. */
 import { sameJson } from '../../../../base/json/equal.ts';
 import { memberTexts } from '../../../../base/json/source.ts';
 import { objectText } from '../../../../base/json/tree.ts';
@@ -8,52 +8,39 @@ import { FileError } from '../decode.ts';
 import { excerpt, type FieldPath, type Row } from '../row.ts';
 import { withoutStrayMembers } from '../typed/stray-members.ts';
 
-/** Finds the fields that no row of a table names. */
-export class AbsentFields {
-  readonly #shape: RecordShape;
-  readonly #seen = new WeakSet<readonly FieldPath[]>();
-  #named: readonly FieldPath[] = [];
-  #absent: readonly FieldPath[] | undefined;
-  #hasShrunk = false;
-
-  constructor(shape: RecordShape) {
-    this.#shape = shape;
+/** Sets `keptFields` on each row of a table. */
+export async function* markAbsentFields(
+  rows: AsyncIterable<Row>,
+  shape: RecordShape,
+): AsyncGenerator<Row, void, void> {
+  // Rows with the same columns or members share their `namedFields`.
+  const known = new WeakMap<readonly FieldPath[], readonly FieldPath[]>();
+  const absentOf = (named: readonly FieldPath[]): readonly FieldPath[] => {
+    const absent = known.get(named) ?? findAbsent(shape, named, shape.fields, []);
+    known.set(named, absent);
+    return absent;
+  };
+  for await (const row of rows) {
+    const keptFields = row.namedFields && absentOf(row.namedFields);
+    yield keptFields?.length ? { ...row, keptFields } : row;
   }
+}
 
-  /** True if a row has named a field that earlier rows were marked to keep. Only JSON can do that. */
-  get hasShrunk(): boolean {
-    return this.#hasShrunk;
-  }
-
-  /** Sets `keptFields` on each row of a table. The marks are final once an entire file has passed through. */
-  async *mark(rows: AsyncIterable<Row>): AsyncGenerator<Row, void, void> {
-    for await (const row of rows) {
-      if (row.namedFields) this.#add(row.namedFields);
-      yield row.namedFields && this.#absent?.length ? { ...row, keptFields: this.#absent } : row;
-    }
-  }
-
-  #add(paths: readonly FieldPath[]): void {
-    if (this.#seen.has(paths)) return;
-    this.#seen.add(paths);
-    const added = paths.filter((path) => !this.#named.some((named) => startsWith(path, named)));
-    if (this.#absent && added.length === 0) return;
-    this.#hasShrunk = this.#absent !== undefined;
-    this.#named = [...this.#named, ...added];
-    this.#absent = this.#findAbsent(this.#shape.fields, []);
-  }
-
-  #findAbsent(fields: readonly Field[], parent: FieldPath): readonly FieldPath[] {
-    return fields.flatMap((field) => {
-      const path = [...parent, field];
-      const named = this.#named.filter((other) => startsWith(other, path));
-      // The gateway carries over the fields that it sets.
-      if (named.length === 0) return field.setTo ? [] : [path];
-      if (field.type.kind !== 'object' || named.some(({ length }) => length === path.length))
-        return [];
-      return this.#findAbsent(this.#shape.objects[field.type.name] ?? [], path);
-    });
-  }
+function findAbsent(
+  shape: RecordShape,
+  allNamed: readonly FieldPath[],
+  fields: readonly Field[],
+  parent: FieldPath,
+): readonly FieldPath[] {
+  return fields.flatMap((field) => {
+    const path = [...parent, field];
+    const named = allNamed.filter((other) => startsWith(other, path));
+    // The gateway carries over the fields that it sets.
+    if (named.length === 0) return field.setTo ? [] : [path];
+    if (field.type.kind !== 'object' || named.some(({ length }) => length === path.length))
+      return [];
+    return findAbsent(shape, named, shape.objects[field.type.name] ?? [], path);
+  });
 }
 
 function startsWith(path: FieldPath, prefix: FieldPath): boolean {
@@ -77,7 +64,7 @@ export function withKeptFields<T extends Row>(
   if (others.every((other) => sameJson(first, other))) return { ...row, versions: [first] };
   throw new FileError(
     row.line,
-    `key ${excerpt(row.key)} is in conflict, and its versions differ in a field that the file lacks. Resolve the conflict, or add the column`,
+    `key ${excerpt(row.key)} is in conflict, and its versions differ in a field that the row lacks. Resolve the conflict, or add the field`,
   );
 }
 

@@ -11,7 +11,7 @@ import type { Row } from '../row.ts';
 import { ColumnFormats } from '../typed/column-formats.ts';
 import { RowIds } from '../typed/row-ids.ts';
 import type { WriteOrder } from '../write/write-order.ts';
-import { AbsentFields } from './absent-fields.ts';
+import { markAbsentFields } from './absent-fields.ts';
 import { checkRows, orderRows, type CheckedTable, type CheckOptions } from './check-file.ts';
 import { cacheDestinations, resolveDestination } from './destination.ts';
 import { ProblemsError } from './problems.ts';
@@ -42,10 +42,12 @@ export async function importCommand(
     if (!printed.has(text)) ctx.printErr(text);
     printed.add(text);
   };
-  const absent = shape && flags['replace'] !== true ? new AbsentFields(shape) : undefined;
   const readRows = (notify?: Notify): AsyncIterable<Row> => {
     const rows = read(source(), notify, shape);
-    return skipRows(skip, absent?.mark(rows) ?? rows);
+    return skipRows(
+      skip,
+      shape && flags['replace'] !== true ? markAbsentFields(rows, shape) : rows,
+    );
   };
   const options = {
     command: 'import' as const,
@@ -77,8 +79,8 @@ export async function importCommand(
     const { importId } = ids;
     const hasNewIds = importId !== undefined && importId !== givenImportId;
     if (hasNewIds) ctx.printErr(`${generatedIdsNotice} ${importIdAdvice(importId)}\n`);
-    // Rows were checked without their final IDs, or as if they kept a field that a later row names.
-    if (hasNewIds || absent?.hasShrunk) checked = await check();
+    // Rows were checked without their final IDs.
+    if (hasNewIds) checked = await check();
     const order = await orderRows([checked], options);
     if (flags['dry-run'] === true) {
       ctx.print(formatCheck(checked, options.notices, isHumanOutput(flags, ctx)));
