@@ -112,7 +112,6 @@ const sources: Record<string, Record<string, string>> = {
     'Indexed values': 'termBytes',
     'Elements of a list': 'listElements',
     'Index entries': 'listEntries listChars',
-    'Keys with an overflow': 'overflowKeys overflowBytes',
     'Different words': 'words',
   },
 };

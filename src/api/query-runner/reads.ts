@@ -418,11 +418,12 @@ function isDenial(error: unknown): boolean {
   return error instanceof StoreError && error.code === 'FORBIDDEN';
 }
 
-/** The index is building, has failed, was dropped, or has too many overflow entries. */
+/** The index is building, has failed, was dropped, or has overflow entries that take too long to read. */
 function isIndexProblem(error: unknown): boolean {
   if (!(error instanceof StoreError)) return false;
   const { code, details } = error;
-  return code === 'INDEX_BUILDING' || (code === 'BAD_USER_INPUT' && details['field'] === 'index');
+  if (code === 'INDEX_BUILDING') return true;
+  return (code === 'BAD_USER_INPUT' || code === 'READ_TIMEOUT') && details['field'] === 'index';
 }
 
 function timeoutError({ name }: Model, timeoutMs: number): StoreError {

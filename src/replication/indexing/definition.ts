@@ -113,7 +113,7 @@ export const indexLimits = {
   listChars: 131_072,
   /** The distinct words of a searchable field. A write is refused beyond them, but the index lists any number. */
   words: 10_000,
-  /** The keys with an overflow entry that a query reads from one replica, and the size of their cells. */
+  /** The keys with an overflow entry that a query sorts at a time for one replica, and the size of their cells. */
   overflowKeys: 5_000,
   overflowBytes: 16_777_216,
   /** The violations that the failed build of a unique index lists. */

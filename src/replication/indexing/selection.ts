@@ -55,6 +55,8 @@ export interface Selection {
   readonly isWordPrefix?: boolean;
   /** Set if the bounds are those of `expiringTerm`s. `exact` then has the original ones. */
   readonly isExpiring?: true;
+  /** Set if `from` is the only selected term, so that matches are in the order of their keys. */
+  readonly isOneTerm?: true;
 }
 
 type Bounds = Pick<Selection, 'from' | 'to'>;
@@ -66,7 +68,8 @@ export function select(index: IndexDefinition, conditions: Conditions): Selectio
     const [from, to] = [expiringTerm(index, selection.from), expiringTerm(index, selection.to)];
     return { index, from, to, exact: selection.exact ?? selection, isExpiring: true };
   }
-  if (!index.wordFields) return selection;
+  const fixesAll = conditions.equal?.length === index.fields.length;
+  if (!index.wordFields) return fixesAll ? { ...selection, isOneTerm: true } : selection;
   const { equal: [word = '""'] = [], prefix } = conditions;
   return {
     ...selection,
@@ -112,7 +115,7 @@ function between(index: IndexDefinition, exact: Bounds): Selection {
 /** Selects the keys that have data which the index leaves out, for one reason or for any. */
 export function selectSkipped(index: IndexDefinition, reason?: SkipReason): Selection {
   const from = skippedTerm(index, reason);
-  return { index, from, to: `${from}~` };
+  return { index, from, to: `${from}~`, ...(reason && { isOneTerm: true }) };
 }
 
 export function contains({ from, to }: Bounds, position: string): boolean {

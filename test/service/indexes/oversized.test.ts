@@ -1,10 +1,10 @@
-import { expect, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { termsOfCell } from '../../../src/replication/indexing/cell-terms.ts';
 import { indexLimits } from '../../../src/replication/indexing/definition.ts';
 import { strictTermsOf } from '../../../src/replication/indexing/terms.ts';
 import { me } from '../../support/bench.ts';
-import { clusterWith, refuse } from './build-support.ts';
+import { clusterWith, keyOf, refuse } from './build-support.ts';
 
 const long = (end) => 'x'.repeat(1_021) + end;
 /** Around the length at which a term is cut, with characters of each size. */
@@ -197,19 +197,67 @@ test('a key is found although its overflow entry is replaced during the query', 
   expect(shortened).toBeDefined();
 });
 
-test('too many overflow entries fail the query, until a build replaces those of an earlier release', async () => {
+describe('more overflow entries than a query can hold', () => {
+  const count = Math.ceil(indexLimits.overflowBytes / 250_000) + 30;
+  const keys = Array.from({ length: count }, (_, nth) => keyOf(nth));
+  let cluster;
+
+  beforeAll(async () => {
+    cluster = await clusterOn(byTag);
+    await cluster.put('short', { tags: ['rare'] });
+    for (const [nth, key] of keys.entries()) {
+      // The ranks are in another order than the keys, and sizes differ.
+      const tags = ['all', `rank ${100 + ((nth * 37) % count)}`, ...filler(1_000)];
+      if (nth === count - 2) tags.push('rare');
+      await cluster.put(key, { tags, text: 'x'.repeat(nth % 9 ? 250_000 : 10) });
+    }
+  });
+  afterEach(() => (cluster.here.intercept = undefined));
+
+  const byRank = keys.toSorted((a, b) => rankOf(a) - rankOf(b));
+  function rankOf(key) {
+    return (keys.indexOf(key) * 37) % count;
+  }
+
+  test.each([
+    [{ equal: ['"rare"'] }, ['short', keys.at(-2)]],
+    [{ equal: ['"all"'] }, keys],
+    [{ equal: ['"all"'], keyPrefix: 'task-001' }, keys.slice(10, 20)],
+    [{ prefix: 'rank' }, byRank],
+  ])('are paged through for %j', async (conditions, expected) => {
+    for (const reverse of [false, true])
+      expect(await findAll(cluster, conditions, { reverse })).toEqual(expected);
+  });
+
+  test('end a page early if the query fixes every field', async () => {
+    const page = await cluster.call('find', { index: 'byTag', equal: ['"none"'] });
+    expect(page).toMatchObject({ edges: [], hasNextPage: true });
+  });
+
+  test('take only half the time of another query, which leaves the rest for another plan', async () => {
+    let delay;
+    cluster.here.intercept = ({ method }) =>
+      method === 'scan' ? (delay ??= cluster.clock.advance(1_100)) : undefined;
+    await expect(findAll(cluster, { prefix: 'rank' })).rejects.toMatchObject({
+      code: 'READ_TIMEOUT',
+      details: { field: 'index' },
+    });
+  });
+});
+
+test('a build replaces the overflow entries of an earlier release', async () => {
   const cluster = await clusterOn(byTag);
   writeAsEarlierRelease(cluster.there, cluster.catalog, ['r1', 'r2', 'r3']);
-  const value = { tags: ['a', 'x'.repeat(250_000)] };
-  const count = Math.ceil(indexLimits.overflowBytes / 250_000);
-  for (let nth = 0; nth < count; nth++) await cluster.put(`k${nth}`, value, { via: cluster.there });
-  await expect(findAll(cluster, { equal: ['"b"'] })).rejects.toMatchObject({
-    code: 'BAD_USER_INPUT',
-    message: expect.stringContaining('too many of its keys have oversized data'),
-  });
+  const tags = ['a', long('long')];
+  await cluster.put('k', { tags }, { via: cluster.there });
+  const skipped = () => cluster.call('skippedCounts', { index: 'byTag' });
+  expect(await skipped()).toEqual([{ reason: 'TOO_LONG', keys: 1 }]);
   await cluster.create();
   await cluster.untilReady();
-  expect(await findAll(cluster, { equal: [json(value.tags[1])] })).toHaveLength(count);
+  expect([await skipped(), await findAll(cluster, { equal: [json(tags[1])] })]).toEqual([
+    [],
+    ['k'],
+  ]);
 });
 
 test('a build indexes stored lists, also if their entries do not fit in one page', async () => {

@@ -71,8 +71,7 @@ export interface FoundPage {
  * replica can neither add a row nor misplace one. As in `range`, the page grows up to the frontier that a quorum of
  * every group of primaries has passed.
  *
- * Rejects with INDEX_BUILDING, QUORUM_UNAVAILABLE, READ_TIMEOUT or OVERLOADED, or with BAD_USER_INPUT if the index has too
- * many overflow entries.
+ * Rejects with INDEX_BUILDING, QUORUM_UNAVAILABLE, READ_TIMEOUT or OVERLOADED.
  */
 export function find(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
   const { plan, calls, known, selection } = options;
@@ -120,7 +119,12 @@ async function asResult(
 function merge(deps: Deps, placed: PlacedRange, options: FindOptions): Promise<FoundPage> {
   const { plan, selection, merges, bounds, calls, witnesses } = options;
   const scannerOf = (replica: Replica): Scanner =>
-    withOverflow(calls?.scannerOf(replica) ?? replica, { selection, merges, clock: deps.clock });
+    withOverflow(calls?.scannerOf(replica) ?? replica, {
+      selection,
+      merges,
+      plan,
+      clock: deps.clock,
+    });
   const distinct = selection.isWordPrefix
     ? { prefix: selection.from, window: wordWindow.entries }
     : undefined;
