@@ -93,7 +93,7 @@ const sources: Record<string, Record<string, string>> = {
     'Writes in the outbox': 'maxWrites',
     'Keys in `useOutbox()': 'maxDenied',
   },
-  'packages/client/src/outbox/resending.ts': { 'Time for which an increment': 'safeRetryMs' },
+  'packages/client/src/outbox/resending.ts': { 'Time for which any write': 'safeRetryMs' },
   'packages/client/src/react/use-presence.ts': { 'Members that `usePresence`': 'maxMembers' },
   'src/data/service/transactions/transaction-api.ts': { 'A transaction or': 'keys bytes' },
   'src/data/service/sessions/session-token.ts': { 'Session tokens': 'perRequest keys bytes' },

@@ -28,6 +28,13 @@ export function hasCode(error: unknown, code: string): boolean {
   );
 }
 
+/** Apollo also wraps some socket failures in CombinedGraphQLErrors, but only a gateway's errors have a code. */
+export function isRefusal(error: unknown): boolean {
+  return (
+    CombinedGraphQLErrors.is(error) && error.errors.some(({ extensions }) => extensions?.['code'])
+  );
+}
+
 /**
  * Returns the messages that a form can show beside its inputs, by the name of the field: `{ title: 'Enter a title.' }`.
  * They come from the types of an input variable, `@check`, a counter's bounds and unique indexes. A list's elements share

@@ -355,13 +355,15 @@ describe('a batch with "where"', () => {
   });
 
   test.each([
-    ['alone', undefined, 'may have been applied'],
-    ['behind a write', 0, 'has written nothing'],
-    ['behind a failing write', 10_000, 'has written nothing'],
-  ])('fails offline, and is never sent later: %s', async (_, afterMs, message) => {
+    ['alone', undefined, 'has written nothing', true],
+    ['before the socket has closed', undefined, 'may have been applied', false],
+    ['behind a write', 0, 'has written nothing', true],
+    ['behind a failing write', 10_000, 'has written nothing', true],
+  ])('fails offline, and is never sent later: %s', async (_, afterMs, message, cuts) => {
     await start();
     await watch(tasks);
-    world.network.cut();
+    if (cuts) world.network.cut();
+    else world.network.isDown = true;
     if (afterMs !== undefined) void send(vote, { ids: [] });
     await pass(afterMs ?? 0);
     expect(await finish(send(clear))).toContain(message);

@@ -61,6 +61,8 @@ export interface PendingWrite extends Queued {
   seen: View;
   /** The request, which is fixed before the first attempt. */
   request?: WriteRequest | undefined;
+  /** The key's revision when the request was fixed, if it was known. Earlier releases did not store it. */
+  revision?: string | undefined;
 }
 
 export function viewOf(basis: EntryState | undefined): View {

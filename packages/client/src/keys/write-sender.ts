@@ -1,7 +1,6 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
-import { isIssuedToUser } from '../access.ts';
+import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { ConflictError, hasCode, isUnauthenticated, wroteNothing } from '../errors.ts';
-import { hasNetwork } from '../network.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { Queue } from '../sync/queue.ts';
 import type { EntryNode, Level } from './documents.ts';
@@ -140,14 +139,15 @@ async function prepare(
   write: PendingWrite,
   level: Level | undefined,
 ): Promise<WriteRequest> {
-  const { keys, outbox } = deps;
+  const { keys, outbox, transport } = deps;
   // During an outage, read first: unlike a failed write, a failed read leaves no unknown outcome.
-  const needsRead = outbox.state.isOffline || !hasNetwork() || needsValue(state, write);
+  const needsRead = outbox.state.isOffline || transport.seemsOffline || needsValue(state, write);
   const [rules] = await Promise.all([deps.rules.of(write), needsRead && probe(deps, write)]);
   if (needsValue(state, write)) await reread(deps, write);
   if (state.pending[0] !== write) throw new Error('The write was discarded.');
   const latest = state.confirmed?.current;
   write.request = planWrite(write, latest, { ...rules, level: level ?? rules.level });
+  write.revision = latest?.revision;
   state.frozen = { state: latest };
   keys.changed(state);
   return write.request;
@@ -178,27 +178,34 @@ async function attemptCompatibly(
 }
 
 async function attempt(
-  { transport, queue }: SenderDeps,
+  deps: SenderDeps,
   write: PendingWrite,
   request: WriteRequest,
 ): Promise<WriteResponse['written']> {
-  const { written } = await queue.transmit(write, {
-    isRepeatable: write.edit.kind === 'set' || request.mutation === 'put',
-    send: (context) => transport.request(documentOf(request), request.variables, context),
+  const { written } = await deps.queue.transmit(write, {
+    isSafeToRepeat: () => isUnchanged(deps, write),
+    send: (context) => deps.transport.request(documentOf(request), request.variables, context),
     wroteNothing: (error) => wroteNothing(error) || isFromOlderGateway(error),
   });
   return written;
 }
 
+/** Returns whether a key has not changed since before the write's first attempt. A hidden or purged key looks new. */
+async function isUnchanged(deps: SenderDeps, write: PendingWrite): Promise<boolean> {
+  const { revision } = (await reread(deps, write)).current;
+  return !isZeroRevision(revision) && revision === (write.revision ?? write.seen.basis?.revision);
+}
+
 /** Reads a write's key at the regional level that the application uses, or else at the default level. */
-async function reread({ keys, transport }: SenderDeps, write: PendingWrite): Promise<void> {
+async function reread({ keys, transport }: SenderDeps, write: PendingWrite): Promise<EntryNode> {
   const named = write.options.consistency;
   const isRegional = named === 'LOCAL_QUORUM' || named === 'EACH_QUORUM';
   const consistency = isRegional ? named : transport.regionalLevelOf(write.keyspace);
-  await keys.readKey(write, { consistency }).catch((error: unknown) => {
+  const { entry } = await keys.readKey(write, { consistency }).catch((error: unknown) => {
     if (!consistency || !hasCode(error, 'LEVEL_NOT_ALLOWED')) throw error;
     return keys.readKey(write);
   });
+  return entry;
 }
 
 /**

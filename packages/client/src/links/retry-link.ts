@@ -21,6 +21,8 @@ export interface RetryLinkOptions extends RetryPolicyOptions {
 /** The part of an operation's context that lets the caller observe retries or make its own. */
 export interface RetryContext {
   readonly quorateOnRetry?: (error: unknown) => void;
+  /** No retry starts after this Unix time. */
+  readonly quorateRetryUntilMs?: number;
   readonly quorateSkipsRetries?: boolean;
 }
 
@@ -48,17 +50,19 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
     return new Observable<Result>((observer) => {
       let stop = (): void => {};
       let attempt = 0;
+      const { quorateRetryUntilMs: untilMs = Infinity } = operation.getContext() as RetryContext;
 
       const run = (): void => {
         attempt++;
         if (!isRepeatable(operation)) sendOnce(operation, unknownOutcomeMessage(operation));
         let isAbandoned = false;
         const hasEnded = (): boolean => isAbandoned;
-        const scheduleRetry = (delayMs: number, error: unknown): void => {
+        const scheduleRetry = (delayMs: number, error: unknown, giveUp: () => void): void => {
           (operation.getContext() as RetryContext).quorateOnRetry?.(error);
           isAbandoned = true;
           stop();
-          const timer = setTimeout(run, delayMs);
+          // A device can sleep until gateways have forgotten the idempotency key.
+          const timer = setTimeout(() => (Date.now() > untilMs ? giveUp() : run()), delayMs);
           stop = () => clearTimeout(timer);
         };
         const subscription = forward(operation).subscribe({
@@ -66,18 +70,21 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
             if (isAbandoned) return;
             const errors = 'errors' in result ? result.errors : undefined;
             const delayMs = errors?.length ? policy({ operation, attempt, errors }) : undefined;
-            if (delayMs === undefined) observer.next(result);
-            else scheduleRetry(delayMs, new CombinedGraphQLErrors({ errors: errors ?? [] }));
+            if (delayMs === undefined) return observer.next(result);
+            scheduleRetry(delayMs, new CombinedGraphQLErrors({ errors: errors ?? [] }), () => {
+              observer.next(result);
+              observer.complete();
+            });
           },
           error(error: unknown) {
             if (isAbandoned) return;
             const delayMs = policy({ operation, attempt, error });
-            if (delayMs !== undefined) {
-              scheduleRetry(delayMs, error);
-              return;
-            }
-            markTransportError(error);
-            observer.error(error);
+            const fail = (): void => {
+              markTransportError(error);
+              observer.error(error);
+            };
+            if (delayMs === undefined) fail();
+            else scheduleRetry(delayMs, error, fail);
           },
           complete() {
             if (!isAbandoned) observer.complete();

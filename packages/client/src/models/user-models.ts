@@ -1,6 +1,6 @@
 import type { ApolloClient, InMemoryCache, ObservableQuery } from '@apollo/client';
 import { getMainDefinition } from '@apollo/client/utilities';
-import type { OperationDefinitionNode } from 'graphql';
+import { parse, type OperationDefinitionNode } from 'graphql';
 import { apiOf, type Api } from '../endpoints.ts';
 import type { Identity, User } from '../identity/identity.ts';
 import type { TokenStorage } from '../links/session-tokens.ts';
@@ -25,7 +25,13 @@ import { selectedFields, type Request, type Selected } from './documents/selecti
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
 import { pathToRecord, type Site } from './live/parts.ts';
-import type { ModelCatalog, Values } from './schema/catalog.ts';
+import {
+  membersOf,
+  revisionOf,
+  type Model,
+  type ModelCatalog,
+  type Values,
+} from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 import { toCurrentForm } from './schema/stored-forms.ts';
 
@@ -196,6 +202,20 @@ export class UserModels implements PolicySource {
     // The engine retries for the records that stay in use.
     await this.#engine.rereads.verify(records, 0).catch(() => undefined);
     this.#verifiedLevels.delete(levels);
+  }
+
+  /** Reads a record's revision. It prefers one of the application's queries, because only those can be trusted documents. */
+  async readRevision(model: Model, id: string): Promise<unknown> {
+    const record = this.data.record(model.name, id);
+    if (!this.siteOf(record)) {
+      const query = parse(
+        `query QuorateRevision($id: ID!) { record: ${model.names.one}(id: $id) { _meta { revision } } }`,
+      );
+      return revisionOf(membersOf(await this.transport.request(query, { id }))['record']);
+    }
+    const since = this.data.tick();
+    await this.#engine.rereads.verify([record], since);
+    return record.verifiedAt >= since ? revisionOf(record.value) : undefined;
   }
 
   /** Returns the levels at which the application reads a list, or a model by name. */

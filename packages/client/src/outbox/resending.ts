@@ -8,7 +8,7 @@ export const safeRetryMs = 9 * 60_000;
 
 export function expiredKeyError(): Error {
   return new Error(
-    'No gateway has confirmed this write for 9 minutes. It may have been applied, so it was not retried. Read the key before you write again.',
+    'No gateway has confirmed this write for 9 minutes. It may have been applied, so it was not retried. Check the current value before you write again.',
   );
 }
 

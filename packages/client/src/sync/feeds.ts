@@ -1,6 +1,5 @@
-import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { backoffMs, withJitter } from '../backoff.ts';
-import { asError, hasCode } from '../errors.ts';
+import { asError, hasCode, isRefusal } from '../errors.ts';
 import { feedRetryAfterMs } from '../links/resume-policy.ts';
 import { scheduleRetry } from '../network.ts';
 import { ListState } from './list-state.ts';
@@ -105,13 +104,6 @@ export class Feeds<Value> {
       else if (this.#lingering.delete(key)) feed.close();
     }
   }
-}
-
-/** Apollo also wraps some socket failures in CombinedGraphQLErrors, but only a gateway's errors have a code. */
-function isRefusal(error: unknown): boolean {
-  return (
-    CombinedGraphQLErrors.is(error) && error.errors.some(({ extensions }) => extensions?.['code'])
-  );
 }
 
 function readAtOf<Value>(follower: Follower<Value>): number {

@@ -4,7 +4,7 @@ import type { RetryContext } from '../links/retry-link.ts';
 import { Journal, type JournalFormat } from '../outbox/journal.ts';
 import type { OutboxStorage } from '../outbox/outbox-storage.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { expiredKeyError, safeRetryMs } from '../outbox/resending.ts';
+import { expiredKeyError, isTemporaryFailure, safeRetryMs } from '../outbox/resending.ts';
 
 /** The members that every queued write has. They are part of both outbox formats. */
 export interface Queued {
@@ -43,10 +43,10 @@ export interface QueueDeps {
 
 /** One request for a queued write. */
 export interface Transmission<Response> {
-  /** Whether it is safe to repeat the request after gateways have forgotten its idempotency key. */
-  readonly isRepeatable: boolean;
+  /** Resolves to true if the request cannot apply twice, although gateways may have forgotten its idempotency key. */
+  isSafeToRepeat?(): Promise<boolean>;
   /** Sends the request with these additions to its context. Rejects if it failed. */
-  send(context: Required<Pick<RetryContext, 'quorateOnRetry'>>): Promise<Response>;
+  send(context: Required<Omit<RetryContext, 'quorateSkipsRetries'>>): Promise<Response>;
   wroteNothing(error: unknown): boolean;
   /** Called when it is certain again that no attempt has been applied. */
   onUnapplied?(): void;
@@ -160,15 +160,18 @@ export class Queue<Write extends Queued, Result> {
   async transmit<Response>(write: Write, request: Transmission<Response>): Promise<Response> {
     const wasUncertain = write.uncertainSince !== undefined;
     write.uncertainSince ??= Date.now();
-    if (!request.isRepeatable && Date.now() - write.uncertainSince > safeRetryMs)
-      throw expiredKeyError();
+    const safeUntilMs = write.uncertainSince + safeRetryMs;
+    if (Date.now() > safeUntilMs) await this.#checkLateRepeat(request);
     if (!(await this.save(write))) {
       this.#journal.release(write);
       throw new Error('Another tab has taken over or discarded this write.');
     }
     const errors: unknown[] = [];
     try {
-      return await request.send({ quorateOnRetry: (error: unknown) => errors.push(error) });
+      return await request.send({
+        quorateOnRetry: (error: unknown) => errors.push(error),
+        quorateRetryUntilMs: safeUntilMs,
+      });
     } catch (error) {
       if (!wasUncertain && [...errors, error].every((one) => request.wroteNothing(one))) {
         write.uncertainSince = undefined;
@@ -177,6 +180,14 @@ export class Queue<Write extends Queued, Result> {
       }
       throw error;
     }
+  }
+
+  /** While no gateway can be asked, it throws a temporary error, so that the write keeps waiting. */
+  async #checkLateRepeat(request: Transmission<unknown>): Promise<void> {
+    const isSafe = await request.isSafeToRepeat?.().catch((error: unknown) => {
+      if (isTemporaryFailure(error, this.#deps.identity)) throw error;
+    });
+    if (!isSafe) throw expiredKeyError();
   }
 
   #ticketOf(write: Write): Ticket<Write, Result> | undefined {

@@ -9,10 +9,12 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isMutationOperation } from '@apollo/client/utilities';
 import { deniesUser } from '../access.ts';
 import { refreshQueries } from '../cache/refresh.ts';
-import { asError } from '../errors.ts';
+import { asError, isRefusal } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
 import { withExtensions, type ExtensionContext } from '../links/extension.ts';
 import { bypassingGatewayCache } from '../links/no-cache.ts';
+import { hasNetwork } from '../network.ts';
+import { livenessOf } from './live-status.ts';
 
 type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
 
@@ -30,6 +32,12 @@ export class Transport {
   constructor(client: ApolloClient, user: User) {
     this.#client = client;
     this.#user = user;
+  }
+
+  /** Whether the browser is offline, or live queries cannot reach a gateway. Many devices show only the latter. */
+  get seemsOffline(): boolean {
+    const { error } = livenessOf(this.#client).current();
+    return !hasNetwork() || (error !== undefined && !isRefusal(error));
   }
 
   /**

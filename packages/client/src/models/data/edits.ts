@@ -36,6 +36,8 @@ export interface RecordEdit {
    * so they are added to these values instead. A counter that was unknown is missing.
    */
   counters?: Values | undefined;
+  /** The record's revision before the first attempt, if it was known. Earlier releases did not store it. */
+  revision?: unknown;
 }
 
 type View = Values | null | undefined;
@@ -282,7 +284,7 @@ function latest(stored: unknown, madeAt: string | undefined): unknown {
 }
 
 /** Returns the names of the counters that an edit increments. */
-export function countersOf(model: Model | undefined, { kind, input }: RecordEdit): string[] {
+function countersOf(model: Model | undefined, { kind, input }: RecordEdit): string[] {
   if (kind === 'create') return [];
   const fields = model?.shape.fields ?? [];
   const given = underAllNames(fields, input);

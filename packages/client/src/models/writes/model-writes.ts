@@ -8,11 +8,11 @@ import { hasNetwork } from '../../network.ts';
 import { isTemporaryFailure } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
 import { Queue, withResolvers, type QueueDeps } from '../../sync/queue.ts';
-import { countersOf, type RecordEdit } from '../data/edits.ts';
+import type { RecordEdit } from '../data/edits.ts';
 import type { Response } from '../data/response-reader.ts';
 import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
+import { keyspaceOf, membersOf, revisionOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { amendCreation, updatesOf } from './amend-creation.ts';
 import {
@@ -100,6 +100,8 @@ interface Callers {
 
 /** Bounds the stored form of a mutation, which holds all of its parts. */
 const maxParts = 100;
+/** For this long, gateways recognize a repeated creation with a `@generated` ID, even after the record's deletion. */
+const creationRetryMs = 30 * 86_400_000;
 
 /** Adapts the queue to typed mutations. They are shown immediately, and sent in the order of `SendOrder`. */
 export class ModelWrites {
@@ -243,11 +245,11 @@ export class ModelWrites {
   }
 
   async #send(mutation: PendingMutation): Promise<() => Response> {
-    const { source } = this.#models;
+    const { source, transport } = this.#models;
     if (this.queue.writes[0] === mutation) this.#passing.delete(mutation);
     else this.#passing.add(mutation);
     // During an outage, read first: unlike a failed write, a failed read leaves no unknown outcome.
-    const isOffline = this.#deps.outbox.state.isOffline || !hasNetwork();
+    const isOffline = this.#deps.outbox.state.isOffline || transport.seemsOffline;
     const { original } = mutation;
     const request = original && { query: parse(original.text), variables: original.variables };
     const seemsCustom = () =>
@@ -438,13 +440,18 @@ export class ModelWrites {
     const { catalog, data, transport } = models;
     const { headers, isTransaction } = mutation;
     const edits = mutation.edits.filter(({ isSettled }) => !isSettled);
-    if (mutation.uncertainSince === undefined) models.edits.pinCounters(edits);
+    if (mutation.uncertainSince === undefined) {
+      models.edits.pinCounters(edits);
+      for (const edit of edits) edit.revision = revisionOf(data.peek(edit.model, edit.id)?.value);
+    }
     const query = withOutcomes(catalog, parse(mutation.text));
     const variables = withoutTypenames(catalog, { query, variables: mutation.variables });
-    let isAtomic = isTransaction || writtenFields({ query, variables }).length === 1;
+    const fields = writtenFields({ query, variables });
+    let isAtomic = isTransaction || fields.length === 1;
+    let hasResults = false;
     return this.queue.transmit(mutation, {
-      isRepeatable: edits.every((edit) => countersOf(catalog.model(edit.model), edit).length === 0),
-      send: async ({ quorateOnRetry }) => {
+      isSafeToRepeat: () => this.#isSafeToRepeat(mutation),
+      send: async ({ quorateOnRetry, quorateRetryUntilMs }) => {
         const startedAt = data.tick();
         // A repeated `where` no longer returns the records that have stopped matching.
         let lacksResults = false;
@@ -456,6 +463,7 @@ export class ModelWrites {
             lacksResults = mutation.hasFilter === true;
             if (waitsAlone(error)) this.#stall(mutation);
           },
+          quorateRetryUntilMs,
           quorateApi: otherApi,
           quorateIsRepeatable: true,
         };
@@ -471,6 +479,7 @@ export class ModelWrites {
         });
         const cause = isUntrusted(response) ? this.#amendedAfter.get(mutation) : undefined;
         if (!response.data) throw cause ?? errorsOf(response);
+        hasResults = true;
         if (mutation.hasBatch && response.errors?.length) lacksResults = true;
         const outcomes = outcomesOf(
           response,
@@ -494,11 +503,31 @@ export class ModelWrites {
         throw failure;
       },
       // Without `@transaction`, the fields before the one that failed have been applied.
-      wroteNothing: (error) => wasRefused(error) || (wroteNothing(error) && isAtomic),
+      wroteNothing: (error) =>
+        wasRefused(error) ||
+        (wroteNothing(error) && (isAtomic || (!hasResults && stoppedAt(fields[0]?.key, error)))),
       onUnapplied() {
         for (const edit of edits) edit.counters = undefined;
       },
     });
+  }
+
+  /**
+   * A gateway forgets a write only after all replicas have held it. If a read shows the revision from before the first
+   * attempt, the write has therefore either not been applied, or is still recognized.
+   */
+  async #isSafeToRepeat({ edits, createdAt }: PendingMutation): Promise<boolean> {
+    const models = this.#models;
+    for (const { kind, model: name, id, isSettled, revision } of edits) {
+      // Only the extension leaves a settled record out of the request.
+      if (isSettled && models.source.hasExtension) continue;
+      const model = models.catalog.model(name);
+      if (!model) return false;
+      const isRecognized = kind === 'create' && model.shape.isGenerated && !model.shape.derivedFrom;
+      if (isRecognized && Date.now() - createdAt < creationRetryMs) continue;
+      if (!revision || revision !== (await models.readRevision(model, id))) return false;
+    }
+    return true;
   }
 
   /** The outbox reports refused records too, because the caller may be gone or may only wait for a rejection. */
@@ -529,11 +558,7 @@ export class ModelWrites {
       if (errors.length > 0) throw errorsOf({ errors });
       return response;
     };
-    const response = await this.queue.transmit(mutation, {
-      isRepeatable: false,
-      send,
-      wroteNothing,
-    });
+    const response = await this.queue.transmit(mutation, { send, wroteNothing });
     return () => response;
   }
 
@@ -571,6 +596,12 @@ function wasRefused(error: unknown): boolean {
     CombinedGraphQLErrors.is(error) &&
     error.errors.every(({ path, extensions }) => !path && codes.includes(extensions?.['code']))
   );
+}
+
+/** Returns whether a mutation failed before or in the root field with this response key, so that no later one ran. */
+function stoppedAt(key: string | undefined, error: unknown): boolean {
+  const errors = CombinedGraphQLErrors.is(error) ? error.errors : [];
+  return errors.every(({ path }) => !path || (path.length === 1 && path[0] === key));
 }
 
 function refusesDocument(error: unknown): boolean {

@@ -1,0 +1,178 @@
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { useEntry } from '../../packages/client/src/react.ts';
+import { createTypedWorld, mutations, outboxOf, sdl } from './typed-world.ts';
+import { createWorld, finish, keyspaces, pass } from './world.ts';
+
+let world;
+afterEach(() => world.close());
+
+const isWrite = ({ query }) => query.startsWith('mutation');
+const unknown = expect.stringMatching(/It may have been applied/);
+
+/** Lets a gateway apply a write whose response is lost, and then goes offline. */
+async function loseResponse(write) {
+  world.network.fate = (request) => isWrite(request) && { responseMs: 500 };
+  const outcome = write();
+  await pass(300);
+  world.network.cut();
+  await pass(500);
+  world.network.fate = () => ({});
+  return { outcome };
+}
+
+/** Sends a write into a network that has only just failed, so that the client cannot know that it did not arrive. */
+async function loseRequest(write) {
+  world.network.isDown = true;
+  const outcome = write();
+  await pass(300);
+  world.network.cut();
+  return { outcome };
+}
+
+/** Writes after the socket has closed. */
+async function writeOffline(write) {
+  world.network.cut();
+  await pass(5_000);
+  return { outcome: write() };
+}
+
+async function reconnectAfterAnHour({ outcome }) {
+  jest.setSystemTime(Date.now() + 3_600_000);
+  await pass(20_000);
+  world.network.isDown = false;
+  return finish(outcome);
+}
+
+describe('a typed mutation that is resent after an hour', () => {
+  const schema = `${sdl} type Note @model { id: ID! @generated  text: String }`;
+  const list = '{ tasks { nodes { id title } } }';
+  const edit = (id, title) => [mutations.update, { id, input: { title } }];
+  const create = [mutations.create, { input: { id: 'x', projectId: 'p', due: 1, title: 'mine' } }];
+  const remove = (id) => [mutations.remove, { id }];
+  const createA = [mutations.create, { input: { id: 'a', projectId: 'p', due: 1, title: 'new' } }];
+  const twoFields = [
+    `mutation { one: createTask(input: { id: "x", projectId: "p", due: 1, title: "mine" }) { id }
+      two: updateTask(id: "a", input: { title: "mine" }) { id } }`,
+  ];
+  const titleOf = async (id) =>
+    (await world.run('ann', `{ task(id: "${id}") { title } }`)).task?.title;
+
+  async function start(options?) {
+    world = await createTypedWorld(['ann'], 1, schema);
+    world.network.restricted.add('ann');
+    const client = world.connect(options);
+    world.query(client, list);
+    await pass();
+    return client;
+  }
+
+  test.each([
+    ['replaces no newer value', loseResponse, edit('a', 'mine'), edit('a', 'new'), 'a', 'new'],
+    ['does not undo an undo', loseResponse, edit('a', 'mine'), edit('a', null), 'a', null],
+    ['brings back no deleted record', loseResponse, create, remove('x'), 'x', undefined],
+    ['deletes no new record', loseResponse, remove('a'), createA, 'a', 'new'],
+    ['checks each of its records', loseResponse, twoFields, remove('x'), 'x', undefined],
+  ])('%s', async (_name, fault, mine, theirs, id, title) => {
+    const client = await start();
+    const pending = await fault(() => world.mutate(client, ...mine));
+    await world.run('ann', ...theirs);
+    const sent = world.network.requests.filter(isWrite).length;
+    expect([await reconnectAfterAnHour(pending), await titleOf(id)]).toEqual([unknown, title]);
+    expect(world.network.requests.filter(isWrite)).toHaveLength(sent);
+  });
+
+  test.each([
+    ['an update of an unchanged record', loseRequest, edit('a', 'mine'), 'b', 'a', 'mine'],
+    ['a deletion of an unchanged record', loseRequest, remove('a'), 'b', 'a', undefined],
+    ['an update that was made offline', writeOffline, edit('a', 'mine'), 'a', 'a', 'mine'],
+    ['a creation that was made offline', writeOffline, create, 'a', 'x', 'mine'],
+  ])('is applied if it is %s', async (_name, fault, mine, changed, id, title) => {
+    const client = await start();
+    const pending = await fault(() => world.mutate(client, ...mine));
+    await world.run('ann', ...edit(changed, 'new'));
+    expect([await reconnectAfterAnHour(pending), await titleOf(id)]).toEqual(['OK', title]);
+  });
+
+  test.each([loseRequest, loseResponse])('creates a @generated record once: %p', async (fault) => {
+    const client = await start();
+    const note = 'mutation { createNote(input: { text: "mine" }) { id } }';
+    expect(await reconnectAfterAnHour(await fault(() => world.mutate(client, note)))).toBe('OK');
+    expect((await world.run('ann', '{ notes { nodes { id } } }')).notes.nodes).toHaveLength(1);
+  });
+
+  test('is applied if a gateway refused all its attempts before the first field', async () => {
+    const client = await start();
+    world.network.fate = (request) => isWrite(request) && { code: 'QUORUM_UNAVAILABLE' };
+    const outcome = world.mutate(client, ...twoFields);
+    await pass(10 * 60_000);
+    world.network.fate = () => ({});
+    expect([await finish(outcome), await titleOf('x')]).toEqual(['OK', 'mine']);
+  });
+
+  test('relies on a gateway to run no field after one that fails', async () => {
+    const client = await start();
+    await world.run('ann', ...create);
+    expect(await finish(world.mutate(client, ...twoFields))).toBe('CONFLICT');
+    expect(await titleOf('a')).toBeNull();
+  });
+
+  test('is not resent by a device that fell asleep between two quick attempts', async () => {
+    const client = await start({ retry: { firstDelayMs: 4_000 } });
+    world.network.fate = (request) => isWrite(request) && { isLost: true };
+    const outcome = world.mutate(client, ...edit('a', 'mine'));
+    await pass(300);
+    world.network.fate = () => ({});
+    await world.run('ann', ...edit('a', 'new'));
+    expect([await reconnectAfterAnHour({ outcome }), await titleOf('a')]).toEqual([unknown, 'new']);
+  });
+
+  test.each([
+    ['is applied by a page that shows nothing', (text) => text, 'mine'],
+    ['fails if an earlier release stored it', (text) => text.replace('"revision"', '"x"'), null],
+  ])('after a reload %s', async (_name, rewrite, title) => {
+    const [rows, tab] = [new Map(), { isClosed: false }];
+    const credential = () => (tab.isClosed ? undefined : world.token);
+    const client = await start({ credential, outbox: outboxOf(rows, tab) });
+    await loseRequest(() => world.mutate(client, ...edit('a', 'mine')));
+    tab.isClosed = true;
+    client.stop();
+    for (const row of rows.values()) row.text = rewrite(row.text);
+    await reconnectAfterAnHour({ outcome: Promise.resolve() });
+    await finish(world.mutate(world.connect({ outbox: outboxOf(rows, {}) }), ...edit('b', 'next')));
+    await pass();
+    expect([await titleOf('a'), rows.size]).toEqual([title, 0]);
+  });
+});
+
+describe.each(Object.keys(keyspaces))('%s: a set that is resent after an hour', (keyspace) => {
+  async function start() {
+    world = await createWorld([keyspace]);
+    await world.put(keyspace, 'k', { by: 'nobody' });
+    const page = await world.open(world.connect(), () => useEntry(keyspace, 'k'));
+    return () => page.now.set({ by: 'me' });
+  }
+
+  test.each([
+    ['replaces no newer value', () => world.put(keyspace, 'k', { by: 'them' }), [{ by: 'them' }]],
+    ['brings back no deleted key', () => world.delete(keyspace, 'k'), []],
+  ])('%s', async (_name, change, versions) => {
+    const pending = await loseResponse(await start());
+    await change();
+    expect(await reconnectAfterAnHour(pending)).toBe(false);
+    expect(await world.versions(keyspace, 'k')).toEqual(versions);
+  });
+
+  test('is applied if the key is unchanged', async () => {
+    expect(await reconnectAfterAnHour(await loseRequest(await start()))).toBe(true);
+    expect(await world.versions(keyspace, 'k')).toEqual([{ by: 'me' }]);
+  });
+});
+
+test('a key that was created offline is saved after an hour', async () => {
+  world = await createWorld(['newest']);
+  const client = world.connect();
+  const page = await world.open(client, () => useEntry('newest', 'k'));
+  await finish(page.now.set('online'));
+  const added = await world.open(client, () => useEntry('newest', 'new'));
+  expect(await reconnectAfterAnHour(await writeOffline(() => added.now.set('mine')))).toBe(true);
+});
