@@ -70,11 +70,12 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
             if (isAbandoned) return;
             const errors = 'errors' in result ? result.errors : undefined;
             const delayMs = errors?.length ? policy({ operation, attempt, errors }) : undefined;
-            if (delayMs === undefined) return observer.next(result);
-            scheduleRetry(delayMs, new CombinedGraphQLErrors({ errors: errors ?? [] }), () => {
-              observer.next(result);
-              observer.complete();
-            });
+            if (delayMs === undefined) observer.next(result);
+            else
+              scheduleRetry(delayMs, new CombinedGraphQLErrors({ errors: errors ?? [] }), () => {
+                observer.next(result);
+                observer.complete();
+              });
           },
           error(error: unknown) {
             if (isAbandoned) return;

@@ -31,8 +31,8 @@ export interface OverflowQuery {
 type Entries = ScanPage['cells'];
 
 const overflowPage = { limit: 500, bytes: 1_048_576 } as const;
-const overflowReasons = skipReasons.filter((reason) =>
-  overflowPrefixes.some((prefix) => reason.startsWith(prefix)),
+const overflowReasons = skipReasons.filter((name) =>
+  overflowPrefixes.some((prefix) => name.startsWith(prefix)),
 );
 
 type TimedQuery = OverflowQuery & { readonly clock: Clock; readonly plan: Plan };
@@ -91,17 +91,14 @@ function listCandidates(
   return Promise.all(overflowReasons.map(list));
 }
 
-/**
- * Reads all overflow entries, because any of them can be the first match, and returns the first of those within the
- * request's bounds. A version needs only its lowest position, where `find` places it.
- */
+/** Reads all overflow entries, because any of them can be the first match, and returns the first matches. */
 async function readMatches(
   replica: Scanner,
-  { selection, merges, clock, plan }: TimedQuery,
+  query: TimedQuery,
   request: ScanRequest,
   options: CallOptions,
 ): Promise<ScanPage> {
-  const { from = selection.from, to = selection.to } = request;
+  const { selection, clock, plan } = query;
   const matches = new FirstMatches(request.reverse);
   let [keys, bytes] = [0, 0];
   let shared = new SharedPages();
@@ -114,16 +111,9 @@ async function readMatches(
       if (isLong && clock.monotonicMs() > (plan.startMs + plan.deadlineMs) / 2)
         throw new OverflowTimeError();
       const page: ScanPage = await replica.scan({ ...scan, from: next, shared }, options);
-      const found: Entries[number][] = [];
-      for (const { key: at, stored } of page.cells) {
-        keys += 1;
-        bytes += storedBytes(stored.cell);
-        const listed = withPauses(clock, () => listedVersions({ merges }, stored.cell));
-        for (const { value } of listed instanceof Promise ? await listed : listed) {
-          const position = value === null ? undefined : positionIn(selection, keyAt(at), [value]);
-          if (position && contains({ from, to }, position)) found.push({ key: position, stored });
-        }
-      }
+      keys += page.cells.length;
+      for (const { stored } of page.cells) bytes += storedBytes(stored.cell);
+      const found = await matchesIn(page, query, request);
       // Pages that share a cache are charged as one, so a page with a kept cell must be the last of its cache.
       if (matches.add(found)) shared = new SharedPages();
       const last = page.exhausted ? undefined : page.cells.at(-1);
@@ -131,6 +121,23 @@ async function readMatches(
     }
   }
   return matches.page;
+}
+
+/** Returns the entries within the request's bounds. A version needs only its lowest one, where `find` places it. */
+async function matchesIn(
+  { cells }: ScanPage,
+  { selection, merges, clock }: TimedQuery,
+  { from = selection.from, to = selection.to }: ScanRequest,
+): Promise<Entries> {
+  const entries: Entries[number][] = [];
+  for (const { key: at, stored } of cells) {
+    const listed = withPauses(clock, () => listedVersions({ merges }, stored.cell));
+    for (const { value } of listed instanceof Promise ? await listed : listed) {
+      const position = value === null ? undefined : positionIn(selection, keyAt(at), [value]);
+      if (position && contains({ from, to }, position)) entries.push({ key: position, stored });
+    }
+  }
+  return entries;
 }
 
 /** Keeps as many of the first entries as a query can hold. */
