@@ -7,13 +7,16 @@ import pg from 'pg';
 import { send } from './harness/fill.ts';
 import { secretAt } from './harness/load.ts';
 import { withProduct } from './harness/product.ts';
+import { median } from './harness/table.ts';
 
 /**
  * Deletes 1,000 keys, and times `quorate restore --revert --to`. The other log rows are in the same keyspace and after
- * the time, so the scan must pass them all.
+ * the time, so the scan must pass them all. A last revert has a time after them.
  */
 const sizes = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [100_000, 1_000_000];
 const [keys, rounds] = [1_000, 3];
+/** A scan starts this long before its time. */
+const scanMarginMs = 35_000;
 const main = new URL('../src/main.ts', import.meta.url).pathname;
 
 const putMany = `mutation ($items: [PutItem!]!) { putMany(keyspace: "versions", items: $items) { results { writeId } } }`;
@@ -41,38 +44,35 @@ await withProduct({ keys: 100 }, async (origin, directory) => {
     await send(origin, 0, { query: putMany, variables: { items } });
   }
   await sleep(100);
-  const args = [
-    'restore',
-    '--revert',
-    '--to',
-    new Date().toISOString(),
-    '--keyspace',
-    'versions',
-    '--prefix',
-    'lost/',
-  ];
+  let time = new Date().toISOString();
+  const args = ['restore', '--revert', '--keyspace', 'versions', '--prefix', 'lost/', '--to'];
   const env = { ...process.env, QUORATE_URL: origin, QUORATE_API_KEY: secretAt(0) };
   const timeRevert = async (): Promise<number> => {
     const query = `mutation { deleteRange(keyspace: "versions", prefix: "lost/", first: ${keys}, timeoutMs: 30000) { deleted } }`;
     await send(origin, 0, { query });
     const startMs = performance.now();
-    const { stdout } = await promisify(execFile)(process.execPath, [main, ...args], { env });
+    const { stdout } = await promisify(execFile)(process.execPath, [main, ...args, time], { env });
     const { restored } = JSON.parse(stdout) as { restored: number };
     if (restored !== keys) throw new Error(`The revert restored ${restored} of ${keys} keys.`);
     return performance.now() - startMs;
   };
-  await timeRevert();
   const medians: number[] = [];
+  const report = async (rows: string): Promise<void> => {
+    const times: number[] = [];
+    for (let round = 0; round < rounds; round += 1) times.push(await timeRevert());
+    const ms = median(times);
+    medians.push(ms);
+    const ratio = (ms / medians[0]).toFixed(2);
+    console.log(`beside ${rows}: ${Math.round(ms)} ms, ${ratio} times the first (aim: at most 2)`);
+  };
+  await timeRevert();
   for (const [index, size] of sizes.entries()) {
     await onReplicas(addRows, [size - (sizes[index - 1] ?? 0)]);
     await onReplicas('vacuum analyze changes');
     await onReplicas('checkpoint');
-    const times: number[] = [];
-    for (let round = 0; round < rounds; round += 1) times.push(await timeRevert());
-    medians.push(times.sort((a, b) => a - b)[Math.floor(rounds / 2)]);
-    const ratio = (medians[index] / medians[0]).toFixed(2);
-    console.log(
-      `beside ${size} other rows: ${Math.round(medians[index])} ms, ${ratio} times the first (aim: at most 2)`,
-    );
+    await report(`${size} newer rows`);
   }
+  await sleep(scanMarginMs);
+  time = new Date().toISOString();
+  await report(`${sizes.at(-1)} older rows`);
 });
