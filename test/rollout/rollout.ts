@@ -27,6 +27,7 @@ import { Load } from './load.ts';
 import { checkEachLockout, checkLockedOut } from './lockouts.ts';
 import { currentRelease } from './release.ts';
 import { expectLiveChange, issueTokens, tokenKeyspace, tokenKinds, tokenTenant } from './tokens.ts';
+import { checkRevertBesideOld } from './undo.ts';
 
 export interface RolloutOptions extends Pick<
   BackupContext,
@@ -134,6 +135,9 @@ async function runSideBySide(state: State, gateway: Gateway): Promise<string> {
       expectLiveChange(one, other, apiKey),
     );
   }
+  await report.check('a revert to a time names the key that the old gateway deleted', () =>
+    checkRevertBesideOld(old, gateway),
+  );
   await report.check('control: tokens fail on a gateway with another signing key', async () => {
     const redeem = await issueTokens(old, apiKey, 'control');
     const settings = { signingKeys: ['a key that no other gateway of this cluster has'] };
