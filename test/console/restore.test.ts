@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import {
   fitToModel,
+  messageWithCurrentNames,
   planRestore,
   revertCommand,
   toRestorable,
@@ -94,4 +95,31 @@ test('the command names the last moment of the version, and quotes its key', () 
   expect(revertCommand('Task', '-a $b', { replacedAt: at(2) })).toBe(
     "quorate restore --revert --to 1970-01-01T00:00:01.999Z --keyspace Task --key='-a $b'",
   );
+});
+
+const failing = (...paths) => ({
+  field: paths[0],
+  fields: paths.map((path) => ({ path, message: 'Too long.' })),
+});
+
+test.each([
+  [failing('text', 'body'), 'Field "body": Too long. Field "title": Too long.'],
+  [{ field: 'stops[2].text' }, 'Refused. The schema now calls that field "places[2].city".'],
+  [failing('rank'), 'Refused.'],
+  [{ field: 'rank.text' }, 'Refused.'],
+  [{}, 'Refused.'],
+])('an error with the details %j names fields as the schema does', (details, shown) => {
+  const type = { kind: 'scalar', name: 'JSON' };
+  const renamed = (name, current) => ({ name, apiNames: [current], type });
+  const stops = { kind: 'list', item: { kind: 'object', name: 'Place' } };
+  const shape = {
+    fields: [
+      renamed('text', 'body'),
+      renamed('body', 'title'),
+      { name: 'rank', type },
+      { ...renamed('stops', 'places'), type: stops },
+    ],
+    objects: { Place: [renamed('text', 'city')] },
+  };
+  expect(messageWithCurrentNames(shape, { message: 'Refused.', details })).toBe(shown);
 });

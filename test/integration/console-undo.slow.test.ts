@@ -188,7 +188,7 @@ browserTest('an old value is fitted to the current model, or refused', async () 
   const page = await tenant.open('data/Note/n');
   await choose(page, 'too long');
   await click(page, 'Restore');
-  await see(page.getByRole('alert'), /5 characters/);
+  await see(page.getByRole('alert'), /Field "body".*5 characters/);
   await see(page.getByRole('alert'), 'no longer fits');
   await expectAccessible(page, 'restore-misfit');
   await click(page, 'Cancel');

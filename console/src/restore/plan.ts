@@ -1,8 +1,10 @@
 /** Decides what restoring one version writes, as `quorate restore --revert` does for one key. It does no I/O. */
 import { memberTexts } from '../../../src/base/json/source.ts';
+import { pathWithCurrentNames } from '../../../src/data/models/current-names.ts';
 import { declaredRecord } from '../../../src/data/models/declared-members.ts';
 import type { RecordShape } from '../../../src/data/models/model.ts';
 import { withQueriedDefaults } from '../../../src/data/models/queried-defaults.ts';
+import type { RequestError } from '../api/client.ts';
 import type { Keyspace } from '../api/models.ts';
 import type { HistoryQuery, StateFragment } from '../api/operations.generated.ts';
 import { shellWord } from '../connect/snippets.ts';
@@ -42,6 +44,27 @@ export function toRestorable(
 export function fitToModel(shape: RecordShape | undefined, json: string): string {
   if (!shape || !isObject(json)) return json;
   return withQueriedDefaults(shape, declaredRecord(shape, json));
+}
+
+/** A restore is a generic write, so its errors have the stored names of renamed fields. */
+export function messageWithCurrentNames(
+  shape: RecordShape,
+  { message, details }: RequestError,
+): string {
+  const { field = '', fields = [] } = details as {
+    readonly field?: string;
+    readonly fields?: readonly { readonly path?: string; readonly message?: string }[];
+  };
+  if (fields.some(({ path = '' }) => pathWithCurrentNames(shape, path) !== path))
+    return fields
+      .map(
+        ({ path = '', message: problem = '' }) =>
+          `Field "${pathWithCurrentNames(shape, path)}": ${problem}`,
+      )
+      .join(' ');
+  // Only the message has the problem of a single field.
+  const current = pathWithCurrentNames(shape, field);
+  return current === field ? message : `${message} The schema now calls that field "${current}".`;
 }
 
 /** Each side is JSON text or an expiry, and undefined if it is missing. */

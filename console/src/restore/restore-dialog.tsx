@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { gatewayNowMs, request } from '../api/client.ts';
+import { gatewayNowMs, request, RequestError } from '../api/client.ts';
 import type { Keyspace } from '../api/models.ts';
 import {
   KeyDocument,
@@ -23,7 +23,14 @@ import { RaceWarning } from '../write/concurrent-writes.tsx';
 import { ChangeTable } from './change-table.tsx';
 import { withConcurrentWrites } from './merged-version.ts';
 import { findMissingParent, type MissingParent } from './parents.ts';
-import { fitToModel, planRestore, revertCommand, type Plan, type Restorable } from './plan.ts';
+import {
+  fitToModel,
+  messageWithCurrentNames,
+  planRestore,
+  revertCommand,
+  type Plan,
+  type Restorable,
+} from './plan.ts';
 
 interface Subject {
   readonly keyspace: Keyspace;
@@ -125,7 +132,11 @@ function useRestore(subject: Subject, preview: Preview | undefined, onRestored: 
       const parent = await preview?.findParent(write.baseState);
       setLateParent(parent);
       if (parent) return undefined;
-      const result = await writer.write(write);
+      const result = await writer.write(write).catch((error: unknown) => {
+        if (!preview?.shape || !(error instanceof RequestError)) throw error;
+        const message = messageWithCurrentNames(preview.shape, error);
+        throw new RequestError(error.code, message, error.details, error.response);
+      });
       if (result.kind === 'written') onRestored();
       return result;
     },

@@ -26,6 +26,17 @@ export function toLabeledShape(shape: RecordShape): RecordShape {
 /** Returns the name that a field has in the schema file. */
 export const currentName = ({ apiNames, name }: LabeledField): string => apiNames?.[0] ?? name;
 
+/** Converts a path of stored names, such as `address.lines[2]`, to current names. */
+export function pathWithCurrentNames(shape: RecordShape, path: string): string {
+  let fields: readonly Field[] | undefined = shape.fields;
+  return path.replace(/[A-Z_]\w*/gi, (member) => {
+    const field = fields?.find(({ name }) => name === member);
+    const type = field && namedTypeOf(field.type);
+    fields = type?.kind === 'object' ? shape.objects[type.name] : undefined;
+    return field ? currentName(field) : member;
+  });
+}
+
 const renamesEmbedded = memoize(({ objects }: RecordShape) =>
   Object.values(objects).some((fields) => fields.some((one) => currentName(one) !== one.name)),
 );
