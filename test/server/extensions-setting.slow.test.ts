@@ -6,6 +6,7 @@ import { Quorate } from '../support/quorate.ts';
 
 const shop = new URL('shop.ts', import.meta.url).href;
 const quorate = new Quorate();
+const adminKey = 'a'.repeat(32);
 let cluster;
 beforeAll(async () => {
   cluster = await startTestCluster({ replicas: 1 });
@@ -28,7 +29,10 @@ function createProject(source) {
   const serveFile = quorate.configure(`${name}/serve.json`, {
     replicas: cluster.replicas.map(({ id, url }) => ({ id, url })),
     signingKeys: ['k'.repeat(32)],
-    auth: { anonymousTenant: 'demo' },
+    auth: {
+      anonymousTenant: 'demo',
+      apiKeys: [{ tenant: 'demo', role: 'ADMIN', secret: adminKey }],
+    },
     keyspaces: [{ tenant: 'demo', name: 'demo' }],
     extensions,
   });
@@ -72,15 +76,25 @@ describe('a valid module', () => {
     180_000,
   );
 
-  test('is served with a warning if no tenant has the model of a trigger', async () => {
-    const program = quorate.run(createProject('export const triggers = { Isue() {} };').serve);
-    try {
-      await program.waitForOutput(/ready at/);
-      await program.waitForOutput(/trigger Isue needs the model Isue.* No tenant gets it/);
-    } finally {
-      program.child.kill('SIGTERM');
+  test('is served with a warning if no pushed schema has the model of a trigger', async () => {
+    const { serve } = createProject('export const triggers = { Isue() {} };');
+    const schema = join(quorate.directory, 'issues.graphql');
+    writeFileSync(schema, 'type Issue @model { id: ID! title: String }');
+    for (const line of [
+      /"level":30.*waits for the first push/,
+      /"level":40.*trigger Isue needs the model Isue.* No tenant gets it/,
+    ]) {
+      const program = quorate.run(serve);
+      try {
+        const [, origin] = await program.waitForOutput(/ready at (http:\S+)/);
+        await program.waitForOutput(line);
+        const push = quorate.run(['push', schema, '--url', origin, '--api-key', adminKey]);
+        expect(await push.ended).toBe(0);
+      } finally {
+        program.child.kill('SIGTERM');
+      }
+      expect(await program.ended).toBe(0);
     }
-    expect(await program.ended).toBe(0);
   }, 180_000);
 });
 

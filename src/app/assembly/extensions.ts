@@ -54,7 +54,7 @@ export function checkSchema(extensions: LoadedExtensions): void {
   createExecutableSchema({ extensions });
 }
 
-/** Logs each field and trigger that no tenant gets, which usually means a misspelled model. */
+/** Logs each field and trigger that no tenant gets. Once a schema is pushed, that usually means a misspelled model. */
 export async function warnOfUnusedExtensions(
   { tenants, schemas, log }: Services,
   extensions: LoadedExtensions,
@@ -63,14 +63,17 @@ export async function warnOfUnusedExtensions(
   let unused = findUnfit(base, noModels);
   const all = unused.length > 0 ? await tenants.tenants.list() : [];
   if (all.length > maxCheckedTenants) return;
+  let hasSchema = false;
   for (const { storedName } of all) {
     const pushed = unused.length > 0 && (await schemas.find(storedName));
-    if (pushed)
-      unused = findUnfit(base, pushed.compiled).filter((one) =>
-        unused.some(({ name }) => name === one.name),
-      );
+    if (!pushed) continue;
+    hasSchema = true;
+    unused = findUnfit(base, pushed.compiled).filter((one) =>
+      unused.some(({ name }) => name === one.name),
+    );
   }
-  for (const one of unused) log.warn(`${describeUnfit(one)} No tenant gets it.`);
+  if (hasSchema) for (const one of unused) log.warn(`${describeUnfit(one)} No tenant gets it.`);
+  else if (unused.length > 0) log.info('Server code that needs a model waits for the first push.');
 }
 
 function isTypeDefs(value: unknown): boolean {

@@ -225,7 +225,7 @@ function canApply({ rules }: Model, fix: string | undefined): fix is string {
   return !creating.some(({ when }) => when !== undefined && tiesIdToUser(when));
 }
 
-function modelLimit({ model: { shape }, settings, operation }: Subject): Limit | undefined {
+function modelLimit({ model: { shape, rules }, settings, operation }: Subject): Limit | undefined {
   const { consensus, merges } = policies[settings.conflicts];
   if (operation === 'CREATE' && shape.derivedFrom)
     return { cause: 'it must check that the derived ID is free', fix: 'Use the upsert mutation.' };
@@ -236,7 +236,9 @@ function modelLimit({ model: { shape }, settings, operation }: Subject): Limit |
         fix: addGenerated,
       };
     const fix = consensus ? addGenerated : 'Create records without "id".';
-    return { cause: 'the client chooses the ID', fix, except: {} };
+    // If only API keys create records, the IDs that they choose are deliberate.
+    const isForUsers = rules.some(({ allow }) => allow.includes('CREATE'));
+    return { cause: 'the client chooses the ID', fix: isForUsers ? fix : undefined, except: {} };
   }
   if (operation !== 'UPDATE' || !consensus) return undefined;
   return merges ? boundLimit(shape) : siblingsLimit;

@@ -308,3 +308,8 @@ test('does not suggest @generated for an ID that must be that of the user', () =
   expect(fixFor('id == auth.sub')).toBeNull();
   expect(fixFor(signedIn)).toContain('@generated');
 });
+
+test('does not suggest @generated for an ID that only API keys choose', () => {
+  const [create] = planOf(task(allow('READ'), plain)).writes;
+  expect(create).toMatchObject({ level: 'MIXED', fix: null });
+});
