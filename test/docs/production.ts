@@ -33,7 +33,7 @@ export async function followProductionGuide(project: string): Promise<void> {
   const gateway = `http://127.0.0.1:${port}`;
   const captures = new Map();
   const [server, ci] = [
-    { directory: serverCheckout, env: { HOST: '127.0.0.1', PORT: port, QUORATE_URL: gateway } },
+    { directory: serverCheckout, env: { PORT: port, QUORATE_URL: gateway } },
     { directory: ciCheckout, env: {} },
   ].map((machine) =>
     cleanup.adopt(new Runner(gateway, { ...machine, captures }), (one) => one.close()),
@@ -113,9 +113,9 @@ export async function followProductionGuide(project: string): Promise<void> {
   });
 }
 
-/** Checks that the counter in the page's alert rule keeps rising for the third database. */
+/** Checks that the metrics of the page's alert rules exist, and that the first keeps rising for the third database. */
 async function checkAlert(gateway: string, checkout: string): Promise<void> {
-  const [, metric] = /expr: .*rate\((\w+)/.exec(guide);
+  const [metric, ...others] = guide.match(/(?<=expr: .*)quorate_\w+/g);
   const { QUORATE_METRICS_TOKEN: token } = parseEnv(
     fs.readFileSync(join(checkout, '.env.gateway'), 'utf8'),
   );
@@ -125,12 +125,13 @@ async function checkAlert(gateway: string, checkout: string): Promise<void> {
       headers: { authorization: `Bearer ${token}` },
     });
     const lines = (await response.text()).split('\n');
+    for (const name of others) expect(lines).toContain(`# TYPE ${name} gauge`);
     samples.add(lines.filter((line) => line.startsWith(`${metric}{replica="r3"`)).join());
     expect(samples.size).toBeGreaterThan(3);
   }, waitMs);
 }
 
-/** Adds boards to the running application, and then runs the step's two commands. */
+/** Adds boards to the running application, and then runs the step's commands. */
 async function undoDeletion({ gateway, ci, step }): Promise<void> {
   const [setUp] = parseExamples(`
 \`\`\`sh
@@ -154,8 +155,10 @@ for task in book print; do npx quorate put Task $task '{"boardId": "launch"}'; d
     }, waitMs);
   const tasks = ['book', 'print'].map((id) => ({ id, board: { name: 'Launch' } }));
   await expectTasks(tasks);
-  const [deletion, revert] = parseExamples(step);
+  const [deletion, dryRun, revert] = parseExamples(step);
   await ci.run(deletion);
+  await expectTasks([]);
+  await ci.run({ ...dryRun, expected: '… "launch" …' });
   await expectTasks([]);
   await ci.run(revert);
   await expectTasks(tasks);

@@ -60,7 +60,7 @@ function SyncStatus() {
       <p role="status" className={isOffline ? 'offline' : 'hint'}>
         {isOffline
           ? `Offline. ${waiting > 0 ? queued : 'Changes are'} saved on this device.`
-          : 'Sign in with the same name in a second window to see live updates.'}
+          : 'Sign in as the same user in a second window to see live updates.'}
       </p>
       {consoleUrl && (
         <p>
