@@ -45,7 +45,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   overload: {
     summary: "Completed work, another tenant's latency and recovery at three times capacity",
     options:
-      '[--only get,list,transaction] [--factor 3] [--seconds 12] [--connections 4000] [--profile DIRECTORY]',
+      '[--only get,list,transaction] [--factor 3] [--seconds 12] [--connections 16000] [--profile DIRECTORY]',
   },
   pages: {
     summary: "The requests and subscriptions of Conduit's pages in Chromium",

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { secretAt } from './harness/load.ts';
+import { machineMs, usageOf } from './harness/machine.ts';
 import { product } from './harness/product.ts';
 import { Pool } from './overload/pool.ts';
 import { preload, workloads } from './overload/workloads.ts';
@@ -20,7 +21,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', default: Object.keys(workloads).join() },
     factor: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '12' },
-    connections: { type: 'string', default: '4000' },
+    connections: { type: 'string', default: '16000' },
     profile: { type: 'string' },
   },
 });
@@ -52,10 +53,10 @@ for (const name of options.only.split(',')) {
   const next = workloads[name];
   if (!next) throw new Error(`Unknown workload "${name}".`);
   await Promise.all([closedLoop(next, 4), lightTenant(4)]);
-  const capacity = await closedLoop(next, 5);
+  const [capacity, cpuAtCapacity] = await withCpuUse(() => closedLoop(next, 5));
   const [, usual] = await Promise.all([openLoop(next, 0.3 * capacity, 6), lightTenant(6)]);
-  const [codes, beside] = await Promise.all([
-    openLoop(next, factor * capacity, seconds),
+  const [[codes, cpuOverloaded], beside] = await Promise.all([
+    withCpuUse(() => openLoop(next, factor * capacity, seconds)),
     lightTenant(seconds),
   ]);
   const recoveryMs = await recovery(next);
@@ -64,8 +65,30 @@ for (const name of options.only.split(',')) {
   console.log(
     `${name}: capacity ${capacity.toFixed(0)}/s; in time at ${factor}x ${goodput.toFixed(0)}/s (${((100 * goodput) / capacity).toFixed(0)}%); ` +
       `light tenant's p99 ${p99(usual).toFixed(0)} -> ${p99(beside).toFixed(0)} ms (${(p99(beside) / p99(usual)).toFixed(1)}x), ${beside.refused} refused; ` +
-      `recovery ${(recoveryMs / 1_000).toFixed(1)} s\n  per second: ${rates.join(', ')}`,
+      `recovery ${(recoveryMs / 1_000).toFixed(1)} s\n  per second: ${rates.join(', ')}\n` +
+      `  cores at capacity: ${cpuAtCapacity}\n  cores at ${factor}x: ${cpuOverloaded}`,
   );
+}
+
+/** Also describes who used the CPU meanwhile. The rates are comparable only if the gateway got as much in both runs. */
+async function withCpuUse<Result>(run: () => Promise<Result>): Promise<[Result, string]> {
+  const read = () => {
+    const { user, system } = process.cpuUsage();
+    const [server = 0, ...databases] = gateway.pids();
+    return {
+      gateway: usageOf([server]).cpuMs,
+      databases: usageOf(databases).cpuMs,
+      generator: (user + system) / 1_000,
+      machine: machineMs(),
+    };
+  };
+  const [before, startMs] = [read(), performance.now()];
+  const result = await run();
+  const [elapsedMs, after] = [performance.now() - startMs, read()];
+  const shares = (Object.keys(after) as (keyof typeof after)[]).map(
+    (name) => `${name} ${((after[name] - before[name]) / elapsedMs).toFixed(2)}`,
+  );
+  return [result, shares.join(', ')];
 }
 
 function send(body: string): Promise<string> {
@@ -83,7 +106,7 @@ async function closedLoop(next: () => string, forSeconds: number): Promise<numbe
   return count / forSeconds;
 }
 
-/** Counts the responses by code, also after it has returned. Any response after the timeout counts as LATE. */
+/** Counts the responses by code, also after it has returned. The code of a response after the timeout starts with LATE. */
 async function openLoop(next: () => string, perSecond: number, forSeconds: number) {
   const codes = new Map<string, number>();
   const startMs = performance.now();
@@ -91,7 +114,7 @@ async function openLoop(next: () => string, perSecond: number, forSeconds: numbe
     const nowMs = performance.now();
     for (; sent < ((nowMs - startMs) * perSecond) / 1_000; sent += 1)
       pool.send(next(), (code) => {
-        const result = performance.now() - nowMs > timeoutMs ? 'LATE' : code;
+        const result = performance.now() - nowMs > timeoutMs ? `LATE ${code}` : code;
         codes.set(result, (codes.get(result) ?? 0) + 1);
       });
   }
