@@ -123,7 +123,7 @@ describe.each([
     await until(() => budget.operations === 0 && budget.bytes === 0);
   });
 
-  test('after many refusals, the next ones are delayed, but not past their timeout', async () => {
+  test('after many refusals, the next ones are delayed until their timeout', async () => {
     const { edge, clock, queue, budget, admission, congest, release } = await start(extensions);
     await congest();
     await submit(edge, get('patient', ', timeoutMs: 20000'));
@@ -131,16 +131,18 @@ describe.each([
     clock.pass(1_600);
     admission.of('busy').queue.promptRefusals.take(Infinity);
     const errors = [];
-    // Over HTTP, the second is refused before its body is read.
-    for (const count of [1, 2]) {
-      void (await submit(edge, get('late'))).error.then((error) => errors.push(error));
-      await until(() => queue.refused === count);
+    // Over HTTP, all but the first are refused before their bodies are read, so their size does not matter.
+    const queries = [get('late'), get('late')];
+    if (name === 'http') queries.push(`${get('late')} # ${'x'.repeat(200_000)}`);
+    for (const [nth, query] of queries.entries()) {
+      void (await submit(edge, query)).error.then((error) => errors.push(error));
+      await until(() => queue.refused === nth + 1);
     }
     await fetch(`${edge.origin}/healthz`); // a round trip, in which a refusal would arrive
     expect(errors).toEqual([]);
     clock.pass(2_000);
-    await until(() => errors.length === 2);
-    expect(errors).toEqual([overloaded, overloaded]);
+    await until(() => errors.length === queries.length);
+    expect(errors).toEqual(queries.map(() => overloaded));
     release();
     await until(() => budget.operations === 0 && budget.bytes === 0);
   });

@@ -4,6 +4,7 @@ import {
   replaceMarked,
   StoreError,
   textOf,
+  withoutStack,
   type ErrorCode,
 } from '../../base/errors.ts';
 import type { Log } from '../../base/runtime/log.ts';
@@ -41,11 +42,7 @@ export function publicError(error: unknown, { log, random, isExtended }: Deps): 
   const graphqlError = isGraphqlError(error) ? error : undefined;
   if (graphqlError && publicErrors.has(graphqlError)) return graphqlError;
   const storeError = findStoreError(error);
-  if (storeError !== undefined) {
-    const masked = withExtensions(storeError.message, graphqlError, extensionsOf(storeError));
-    causes.set(masked, storeError);
-    return masked;
-  }
+  if (storeError !== undefined) return fromStoreError(storeError, graphqlError);
   const request =
     graphqlError &&
     ((isExtended ? toExtensionError(graphqlError) : undefined) ?? toRequestError(graphqlError));
@@ -67,6 +64,14 @@ export function publicError(error: unknown, { log, random, isExtended }: Deps): 
     // Plugins report it. It is not serialized.
     graphqlError?.originalError ?? (error instanceof Error ? error : undefined),
   );
+}
+
+function fromStoreError(cause: StoreError, original: GraphQLError | undefined): GraphQLError {
+  const mask = (): GraphQLError => withExtensions(cause.message, original, extensionsOf(cause));
+  // A flood has thousands of these, and nobody reads their stack traces.
+  const masked = cause.code === 'OVERLOADED' ? withoutStack(mask) : mask();
+  causes.set(masked, cause);
+  return masked;
 }
 
 /**

@@ -122,7 +122,7 @@ export class GatewayBudget {
 
   /** Refusals that wait are not charged, because they would displace work. Only this many may wait. */
   get maxDelayedRefusals(): number {
-    return Math.min(this.#limits.operations, this.#limits.bytes / requestOverheadBytes);
+    return this.#limits.bytes / requestOverheadBytes;
   }
 
   /** Throws OVERLOADED if the tenant or the user may not start another operation. */

@@ -53,7 +53,7 @@ export async function admitRequest(
     return admission.refuse(principal, error, {
       arrivedMs,
       timeoutMs,
-      bytes: bufferedBytes(incoming),
+      bytes: incoming.dropBody(),
     });
   }
   incoming.onClose(() => reservation.release());
@@ -85,11 +85,6 @@ export async function admitRequest(
 function checkMethod({ method }: IncomingRequest): void {
   if (method !== 'POST' && method !== 'GET')
     throw new HttpError(405, 'Method not allowed. Use POST, or GET for queries.');
-}
-
-/** Returns Infinity if more of the body may arrive. */
-function bufferedBytes(incoming: IncomingRequest): number {
-  return incoming.isComplete() ? Number(incoming.header('content-length') ?? 0) : Infinity;
 }
 
 function authenticate(

@@ -9,6 +9,8 @@ export interface IncomingRequest {
   readonly arrivedMs: number | undefined;
   header(name: string): string | undefined;
   readBody(maxBytes: number, budget: ByteBudget): Promise<string>;
+  /** Discards an unread body as it arrives. Returns the bytes that may stay in memory, such as those read before. */
+  dropBody(): number;
   /** Runs `task` when the response has been sent or the client has gone, immediately if that has happened. */
   onClose(task: () => void): void;
   isClosed(): boolean;
@@ -42,6 +44,12 @@ export class NodeRequest implements IncomingRequest {
 
   readBody(maxBytes: number, budget: ByteBudget): Promise<string> {
     return readBody(this.request, maxBytes, budget);
+  }
+
+  dropBody(): number {
+    if (this.request.readableDidRead) return Number(this.header('content-length') ?? Infinity);
+    this.request.resume();
+    return 0;
   }
 
   onClose(task: () => void): void {

@@ -63,6 +63,10 @@ export class FetchRequest implements IncomingRequest {
     return readChunks([bytes], maxBytes, budget);
   }
 
+  dropBody(): number {
+    return this.node?.dropBody() ?? Infinity;
+  }
+
   onClose(task: () => void): void {
     if (this.#closeTasks) this.#closeTasks.push(task);
     else task();
