@@ -1,3 +1,4 @@
+import { GatewayBudget } from '../../src/security/quotas/gateway-budget.ts';
 import { TenantQueue } from '../../src/security/quotas/tenant-queue.ts';
 import { WorkQueue } from '../../src/security/quotas/work-queue.ts';
 import { seededRandom } from '../../src/base/runtime/random.ts';
@@ -23,7 +24,7 @@ export interface Load {
   readonly burst?: number;
   /** With `perSecond`: an arrival is not sent while all of these connections are busy. */
   readonly connections?: number;
-  /** The time at which the burst starts. */
+  /** The time at which the whole burst arrives. By default, it is spread over the first 500 ms. */
   readonly startMs?: number;
   readonly timeoutMs?: number;
   readonly weight?: number;
@@ -38,7 +39,7 @@ export interface Scenario {
   readonly stallMs?: number;
   /** Other processes take the CPU for 15 ms in every 20. */
   readonly isMachineBusy?: boolean;
-  /** The CPU time to receive a request and to respond, and to parse it. */
+  /** The CPU time in the HTTP server, half to receive a request and half to respond, and the time to parse it. */
   readonly overhead?: { readonly httpMs: number; readonly parseMs: number };
   /** Turns off one mechanism, as a control. */
   readonly without?: 'delayed refusals' | 'sizes';
@@ -89,7 +90,7 @@ class EventLoop {
 export async function simulate(scenario: Scenario) {
   const { loads, targetDelayMs, stallMs = 0, isMachineBusy, without } = scenario;
   const { httpMs = 0, parseMs = 0 } = scenario.overhead ?? {};
-  const maxDelayed = without === 'delayed refusals' ? 0 : Infinity;
+  const maxDelayed = without === 'delayed refusals' ? 0 : new GatewayBudget().maxDelayedRefusals;
   const loop = new EventLoop();
   const random = seededRandom(runSeed);
   const backlog = new ReplicaBacklog();
@@ -129,11 +130,12 @@ export async function simulate(scenario: Scenario) {
       loop.at(sentMs, () => {
         if (busy >= (load.connections ?? Infinity)) return;
         busy += 1;
-        loop.nowMs += httpMs;
+        loop.nowMs += httpMs / 2;
         const operation = { arrivedMs: loop.nowMs, timeoutMs };
         const wasParsed = !queue.refusesUnread(tenant);
         if (wasParsed) loop.nowMs += parseMs;
         const respond = (outcome: Result['outcome']): void => {
+          loop.nowMs += httpMs / 2;
           own.push({ outcome, sentMs, elapsedMs: loop.nowMs - sentMs, wasParsed });
           endMs = loop.nowMs;
           // An earlier arrival that is still to be read has found no free connection.
@@ -156,8 +158,7 @@ export async function simulate(scenario: Scenario) {
           .wait(tenant, operation)
           .then((turn) => (turn === 'started' ? start() : refuse('expired')));
       });
-    for (let nth = 0; nth < clients + burst; nth += 1)
-      send((load.startMs ?? 0) + random.next() * (load.startMs ? 50 : 500));
+    for (let nth = 0; nth < clients + burst; nth += 1) send(load.startMs ?? random.next() * 500);
     const gapMs = (): number => (-Math.log(1 - random.next()) * 1_000) / (perSecond ?? 0);
     for (let atMs = gapMs(); atMs < runMs; atMs += gapMs()) send(atMs);
     return own;

@@ -25,7 +25,7 @@ async function brokenPromises({ work, capacity, factor }, targetDelayMs?: number
     deadlines: heavy.every(({ elapsedMs }) => elapsedMs <= 2_500),
     earlyRefusal: count(heavy, 'refused') > 2 * count(heavy, 'expired'),
     isolation: count(other, 'done') === other.length && times[times.length >> 1] < 300,
-    recovery: endMs < runMs + 2_000 && queue.waiting === 0 && queue.windowSize === 512,
+    recovery: endMs < runMs + 2_000 && queue.waiting === 0 && queue.windowSize === 64,
   };
   return Object.keys(kept).filter((name) => !kept[name]);
 }
@@ -54,6 +54,16 @@ test.each<[string, Scenario]>([
   [
     'a slow burst with a long timeout',
     { loads: [{ work: transaction, burst: 400, timeoutMs: 20_000 }], isMachineBusy: true },
+  ],
+  [
+    'a simultaneous burst to far regions',
+    { loads: [{ work: { steps: 7, cpuMs: 0.05, latencyMs: 200 }, burst: 2_000, startMs: 0 }] },
+  ],
+  [
+    'large values that wait for a frozen replica',
+    {
+      loads: [{ work: { steps: 1, cpuMs: 1, latencyMs: 1_000, bytes: 1_000_000 }, perSecond: 100 }],
+    },
   ],
   ['128 closed-loop clients', { loads: [{ work: transaction, clients: 128 }] }],
   [
@@ -103,10 +113,12 @@ test('overloading tenants share the gateway by weight, whatever they offer', asy
   expect(weighted / modest).toBeGreaterThan(1.4);
 });
 
-test('refusals beyond a rate are delayed until their timeout at most', async () => {
+test('cheap refusals beyond a rate are delayed until their timeout at most', async () => {
   const [results] = (await simulate({ loads: [{ work: get, perSecond: 5_000 }] })).results;
   const delays = results.filter(({ outcome }) => outcome === 'refused').map((one) => one.elapsedMs);
-  expect(delays.filter((ms) => ms < 500).length).toBeLessThanOrEqual(200 + (200 * runMs) / 1_000);
+  // The first that are delayed find the pace free, so this counts only the second half of the run.
+  const prompt = results.filter(({ sentMs, elapsedMs }) => sentMs > runMs / 2 && elapsedMs < 500);
+  expect(count(prompt, 'refused')).toBeLessThanOrEqual(200 + (200 * runMs) / 2_000);
   expect(delays.filter((ms) => ms > 2_500)).toHaveLength(0);
   expect(inTimePerSecond(results)).toBeGreaterThan(800);
 });
@@ -114,9 +126,9 @@ test('refusals beyond a rate are delayed until their timeout at most', async () 
 describe('at three times its capacity, if a refusal costs over half as much as a get', () => {
   const capacity = 4_000;
   const work = { steps: 1, cpuMs: 0.07, latencyMs: 2 };
-  async function brokenBy(without?: Scenario['without']) {
+  async function brokenBy(without?: Scenario['without'], connections = 5_000) {
     const loads = [
-      { work, perSecond: 3 * capacity, connections: 5_000 },
+      { work, perSecond: 3 * capacity, connections },
       { work, perSecond: 100 },
     ];
     const overhead = { httpMs: 0.14, parseMs: 0.04 };
@@ -134,6 +146,10 @@ describe('at three times its capacity, if a refusal costs over half as much as a
     expect(await brokenBy()).toEqual([]);
   });
 
+  test('so it does if the flood has three times as many connections as its capacity', async () => {
+    expect(await brokenBy(undefined, 3 * capacity)).toEqual([]);
+  });
+
   test('control: it does not if all refusals are immediate', async () => {
     expect(await brokenBy('delayed refusals')).toEqual(
       expect.arrayContaining(['goodput', 'isolation']),
@@ -141,32 +157,43 @@ describe('at three times its capacity, if a refusal costs over half as much as a
   });
 });
 
-describe('a burst of operations on large values', () => {
-  const work = { steps: 3, cpuMs: 3, latencyMs: 2, bytes: 240_000 };
-  async function lateIn(without?: Scenario['without']) {
-    const loads = [
-      { tenant: 'a', work, perSecond: 40 },
-      { tenant: 'a', work, burst: 776, startMs: 4_000 },
-      { work: get, perSecond: 20 },
-    ];
-    const { results } = await simulate({ loads, without });
-    const isLate = ({ outcome, elapsedMs }: Result) => outcome === 'done' && elapsedMs > 2_000;
-    const [, burst, other] = results;
-    return { done: count(burst, 'done'), late: burst.filter(isLate).length, other };
-  }
+const isLate = ({ outcome, elapsedMs }: Result) => outcome === 'done' && elapsedMs > 2_000;
+const isDelayed = ({ outcome, elapsedMs }: Result) => outcome !== 'done' || elapsedMs > 1_000;
+const large = { steps: 3, cpuMs: 3, latencyMs: 2, bytes: 240_000 };
+const distant = { steps: 1, cpuMs: 0.01, latencyMs: 300 };
 
-  test('is served in time or refused, and another tenant is served', async () => {
-    const { done, late, other } = await lateIn();
-    expect([late, done > 120]).toEqual([0, true]);
-    expect(
-      other.filter(({ outcome, elapsedMs }) => outcome !== 'done' || elapsedMs > 1_000),
-    ).toEqual([]);
+test.each<[string, Load[]]>([
+  ['is the first of its tenant', []],
+  ['follows large values', [{ tenant: 'a', work: large, perSecond: 40 }]],
+  ['follows small values', [{ tenant: 'a', work: get, perSecond: 100 }]],
+  [
+    'follows another burst, in a gateway that is never calm',
+    [
+      { work: distant, burst: 2_000, startMs: 0 },
+      { work: distant, clients: 40 },
+    ],
+  ],
+])('a burst of large values is served in time or refused if it %s', async (_name, earlier) => {
+  const loads = [{ tenant: 'a', work: large, burst: 776, startMs: 4_000 }, light, ...earlier];
+  const [burst, other] = (await simulate({ loads })).results;
+  expect(count(burst, 'done')).toBeGreaterThan(120);
+  expect([burst.filter(isLate), other.filter(isDelayed)]).toEqual([[], []]);
+});
+
+describe('too many operations that each read a hundred large values', () => {
+  const work = { steps: 4, cpuMs: 15, latencyMs: 2, bytes: 24_000_000 };
+  const loads = [{ work, perSecond: 50 }, light];
+
+  test('are served in time or refused, and another tenant is served', async () => {
+    const [heavy, other] = (await simulate({ loads })).results;
+    expect(count(heavy, 'done')).toBeGreaterThan(120);
+    expect([heavy.filter(isLate), other.filter(isDelayed)]).toEqual([[], []]);
   });
 
-  test('control: if sizes do not count, it times out, and so does the other tenant', async () => {
-    const { late, other } = await lateIn('sizes');
-    expect(late).toBeGreaterThan(100);
-    expect(other.some(({ elapsedMs }) => elapsedMs > 2_000)).toBe(true);
+  test('control: if sizes do not count, they time out, and the other tenant waits', async () => {
+    const [heavy, other] = (await simulate({ loads, without: 'sizes' })).results;
+    expect(heavy.filter(isLate).length).toBeGreaterThan(100);
+    expect(other.some(({ elapsedMs }) => elapsedMs > 500)).toBe(true);
   });
 });
 

@@ -1,5 +1,7 @@
-/** Operations that may run together until the gateway has been congested for `persistenceMs`. Covers a burst. */
-const initialSize = 512;
+/** A burst starts with this many operations, because the cost of an operation shows only once it runs. */
+const initialSize = 64;
+/** A window that is less than half used loses this part per sample, so that an old burst does not admit a new one. */
+const unusedDecay = 1 / 64;
 /** Fewer operations would share too few replica calls, and throughput would fall. */
 const minSize = 24;
 /** Congestion must last this long before the window shrinks. One sample counts for half at most, as it may be a stall. */
@@ -52,6 +54,8 @@ export class OperationWindow {
       this.#congestedMs = Math.max(0, this.#congestedMs - countedMs);
       const step = this.#recentDelayMs < targetMs / 2 ? Math.ceil(this.#size / 8) : 1;
       if (hasBacklog && running >= this.#size) this.#size += step;
+      else if (!hasBacklog && this.#size > Math.max(initialSize, 2 * running))
+        this.#size -= Math.ceil(this.#size * unusedDecay);
       return;
     }
     this.#congestedMs += countedMs;

@@ -26,8 +26,10 @@ export interface QueuedOperation {
 export type Turn = 'started' | 'expired' | 'abandoned';
 
 const defaultTargetDelayMs = 20;
-/** With no more operations than this, nothing waits and nothing is measured. */
+/** With fewer operations than this, and within `freePlaces`, nothing waits and nothing is measured. */
 const lightLoad = 32;
+/** Neither a light load nor a tenant's reserve extends beyond this many places. It fits four of the largest operations. */
+const freePlaces = 128;
 const sampleIntervalMs = 10;
 /** A longer gap between samples is a stall, which says nothing about how fast the queues move. */
 const maxSampleMs = 200;
@@ -57,7 +59,7 @@ export class WorkQueue {
   readonly refusals: RefusalPacer;
   readonly #options: WorkQueueOptions;
   readonly #window: OperationWindow;
-  readonly #lightLoad: number;
+  readonly #isEnabled: boolean;
   /** The queues that may have waiters, in the order of their turns. */
   #round: TenantQueue[] = [];
   #running = 0;
@@ -75,9 +77,9 @@ export class WorkQueue {
   constructor(options: WorkQueueOptions) {
     const { targetDelayMs = defaultTargetDelayMs } = options;
     this.#options = options;
-    this.refusals = new RefusalPacer(options.clock);
+    this.refusals = new RefusalPacer(options.clock, () => this.#waiting > 0);
     this.#window = new OperationWindow(targetDelayMs);
-    this.#lightLoad = targetDelayMs === 0 ? Infinity : lightLoad;
+    this.#isEnabled = targetDelayMs !== 0;
   }
 
   get waiting(): number {
@@ -201,8 +203,10 @@ export class WorkQueue {
     queue.places = rounded;
   }
 
-  #hasReserve({ running }: TenantQueue): boolean {
-    return running < reserve.perTenant && this.#reserved < reserve.total;
+  #hasReserve({ running, places }: TenantQueue): boolean {
+    return (
+      running < reserve.perTenant && running * places < freePlaces && this.#reserved < reserve.total
+    );
   }
 
   #limit(): number {
@@ -210,7 +214,9 @@ export class WorkQueue {
   }
 
   #isLoaded(): boolean {
-    return this.#running + this.#waiting >= this.#lightLoad;
+    return (
+      this.#isEnabled && (this.#running + this.#waiting >= lightLoad || this.#places >= freePlaces)
+    );
   }
 
   #countStart(queue: TenantQueue): void {
@@ -222,15 +228,14 @@ export class WorkQueue {
 
   /** Fills the window, and then the reserve. Each pass gives one turn to every tenant that runs less than its share. */
   #startWaiting(): void {
-    const limit = this.#limit();
-    while (this.#places < limit && this.#waiting > 0) {
+    while (this.#places < this.#limit() && this.#waiting > 0) {
       for (const queue of this.#round) queue.isListed = queue.length > 0;
       const round = this.#round.filter(({ isListed }) => isListed);
       // The shares add up to the limit, so some tenant is below its share.
-      const sharePerWeight = limit / round.reduce((sum, { weight }) => sum + weight, 0);
+      const sharePerWeight = this.#limit() / round.reduce((sum, { weight }) => sum + weight, 0);
       let served = 0;
       for (const queue of round) {
-        if (this.#places >= limit) break;
+        if (this.#places >= this.#limit()) break;
         served += 1;
         if (queue.running * queue.places < queue.weight * sharePerWeight && queue.startNext())
           this.#countStart(queue);
