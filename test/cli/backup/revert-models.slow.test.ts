@@ -339,3 +339,19 @@ test('with --only-deleted, the logs supply the deleted records and links that th
   expect(await readAll()).toEqual(saved);
   expect((await revert(file, args)).counts).toEqual({ unchanged: 5 });
 });
+
+test('a key that has expired in the file returns with the value that renewed it', async () => {
+  await world.admin('mutation { createKeyspace(input: { name: "leases" }) { name } }');
+  const put = (key, ttlSeconds) =>
+    world.admin(
+      `mutation { put(keyspace: "leases", key: "${key}", value: 1, overwrite: true, ttlSeconds: ${ttlSeconds}) { writeId } }`,
+    );
+  const list = () => world.admin('{ range(keyspace: "leases") { nodes { key } } }');
+  for (const key of ['renewed', 'short']) await put(key, 3);
+  const file = await backUp();
+  await put('renewed', 3_600);
+  await write('leases', { renewed: null });
+  await until(async () => expect((await list()).range.nodes).toEqual([]));
+  const { counts } = await revert(file, '--keyspace leases --only-deleted');
+  expect([counts.restored, await list()]).toEqual([1, { range: { nodes: [{ key: 'renewed' }] } }]);
+});

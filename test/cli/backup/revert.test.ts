@@ -215,7 +215,7 @@ test('a revert says that it cannot bring back a key that is newer than the backu
   const warning = `Warning: ${keyspace}/late was deleted or has expired, but is not in the backup, so it stays missing.`;
   for (const [args, ...expected] of [
     ['--only-deleted --dry-run', 0, { restored: 1 }, []],
-    [`${named} --only-deleted`, 3, { restored: 1, skipped: 1 }, []],
+    [`${named} --only-deleted`, 3, { restored: 1, skipped: 2 }, []],
     [`${named} --accept-loss`, 0, { deleted: 1, unchanged: 3 }, [warning]],
   ]) {
     const { code, err, counts } = await revert(file, `--keyspace ${keyspace} ${args}`);

@@ -1,10 +1,9 @@
 /** Plans a revert to the values in a backup. */
 import { tenantNameOf } from '../../../../security/tenancy/principal.ts';
 import type { Flags } from '../../args.ts';
-import { RejectedError } from '../../client/graphql-client.ts';
 import type { CliContext } from '../../context.ts';
 import { printable } from '../../output/printable.ts';
-import { refOf } from '../../transfer/write/change.ts';
+import { idOf } from '../../transfer/write/change.ts';
 import { openBackup, type BackupSource } from '../backup-source.ts';
 import {
   isIncomplete,
@@ -14,9 +13,8 @@ import {
   type BackupSummary,
   type KeyspaceSummary,
 } from '../verify.ts';
-import { readPastKeys, unknownReason } from './from-logs.ts';
-import { Moment } from './key-writes.ts';
-import { canReadLogs, UnknownWritesError } from './log-queries.ts';
+import { describeUnread } from './from-logs.ts';
+import { addLaterKeys, readLaterKeys, withoutRenewed, type Saved } from './later-keys.ts';
 import type { PastKeys } from './past-keys.ts';
 import type { Plan } from './plan.ts';
 import {
@@ -26,18 +24,12 @@ import {
   isInScope,
   readSavedKeys,
   withoutKeys,
-  type Ancestors,
   type SavedKeyspace,
 } from './saved-keys.ts';
 import type { Revert, RevertSource } from './source.ts';
 
-/** The keys of the file, and the parents among them. */
-interface Saved {
-  readonly lists: readonly SavedKeyspace[];
-  readonly ancestors: Ancestors;
-}
-
-const absentReason = 'was deleted or has expired, but is not in the backup, so it stays missing.';
+const absentReason =
+  'It does not exist, and is not in the backup. Check the key, or use another backup.';
 
 /** Verifies the whole file. */
 export async function backupSource(
@@ -51,7 +43,7 @@ export async function backupSource(
     throw error;
   });
   let selected: readonly KeyspaceSummary[] = [];
-  let usedLogs = false;
+  let later: readonly PastKeys[] | undefined;
   return {
     repetition: 'the command',
     async check(caller, client) {
@@ -69,21 +61,19 @@ export async function backupSource(
     },
     async fill(plan, revert) {
       selected = selectKeyspaces(summary, revert);
-      const saved = await fillPlan(plan, { source, selected }, revert);
-      const later = await readLaterKeys(summary.time, revert);
-      usedLogs = later !== undefined;
-      await addLaterKeys(plan, { saved, later: later ?? [] }, revert);
-      for (const list of saved.lists) await reportAbsent(list, later ?? [], revert);
+      later = await readLaterKeys(summary.time, revert);
+      const saved = await fillPlan(plan, { source, selected, later }, revert);
+      if (later) await addLaterKeys(plan, { saved, later }, revert);
+      if (revert.scope.keys) await reportAbsent(saved, later, revert);
     },
     explain() {
       const lines = [
+        ...describeUnread(later ?? []),
         `Keys return as they were in the backup of ${printable(summary.time)}.`,
-        ...(usedLogs
-          ? ['Deleted keys that it lacks return from the change logs, with their last values.']
-          : [
-              'It lacks later edits, and keys that were created later and then deleted.',
-              'To recover those from the change logs, pass --to TIME instead of the file.',
-            ]),
+        later
+          ? 'It lacks later edits. Deleted keys that it lacks return with their last values.'
+          : 'It lacks later edits, and keys that were created later and then deleted.',
+        'To recover later writes from the change logs, pass --to TIME instead of the file.',
       ];
       ctx.printErr(`${lines.join('\n')}\n`);
       return reportCoverage(selected, ctx);
@@ -117,7 +107,15 @@ function selectKeyspaces(
 
 async function fillPlan(
   plan: Plan,
-  { source, selected }: { source: BackupSource; selected: readonly KeyspaceSummary[] },
+  {
+    source,
+    selected,
+    later,
+  }: {
+    source: BackupSource;
+    selected: readonly KeyspaceSummary[];
+    later: readonly PastKeys[] | undefined;
+  },
   revert: Revert,
 ): Promise<Saved> {
   const { ctx, spool, targets, scope, children, policy } = revert;
@@ -126,13 +124,16 @@ async function fillPlan(
     spool,
     wants: (keyspace, key) => children.has(keyspace) || isInScope(scope, keyspace, key),
   });
-  for (const name of [...children].filter((child) => !lists.has(child)))
+  for (const name of [...children].filter((child) => !later && !lists.has(child)))
     ctx.printErr(
       `Warning: the backup has no keyspace "${printable(name)}", so its records cannot be brought back.\n`,
     );
   const saved: SavedKeyspace[] = [];
-  for (const { name } of selected)
-    saved.push({ target: await targets.get(name), keys: lists.get(name) ?? [] });
+  for (const { name } of selected) {
+    const [keys, past] = [lists.get(name) ?? [], pastOf(later, name)];
+    const target = await targets.get(name);
+    saved.push({ target, keys: past ? withoutRenewed(keys, past, revert) : keys });
+  }
   const ancestors =
     children.size > 0 ? findAncestors(saved, scope, targets) : new Map<string, number>();
   for (const one of saved) {
@@ -150,58 +151,40 @@ async function fillPlan(
   return { lists: saved, ancestors };
 }
 
-/** With `--only-deleted`, returns the last values of the keys that were written since the backup, if the logs have them. */
-async function readLaterKeys(
-  time: string,
-  revert: Revert,
-): Promise<readonly PastKeys[] | undefined> {
-  if (!revert.policy.onlyDeleted || !canReadLogs(revert.caller)) return undefined;
-  try {
-    return await readPastKeys(revert, new Moment(Date.parse(time) * 1_000));
-  } catch (error) {
-    // The clock of the backup can be ahead of the cluster's.
-    const isFuture = error instanceof RejectedError && error.code === 'BAD_USER_INPUT';
-    if (error instanceof UnknownWritesError || isFuture) return undefined;
-    throw error;
-  }
-}
-
-/** Brings back the deleted keys, and the cleared links, that the file does not provide. */
-async function addLaterKeys(
-  plan: Plan,
-  { saved, later }: { readonly saved: Saved; readonly later: readonly PastKeys[] },
-  { scope, spool, targets, children, policy, report }: Revert,
-): Promise<void> {
-  const ancestors =
-    children.size > 0 ? findAncestors(later, scope, targets) : new Map<string, number>();
-  for (const past of later) {
-    const { target } = past;
-    const { keyspace } = target;
-    const list = saved.lists.find((one) => one.target.keyspace === keyspace);
-    const planned = () => (list ? candidatesOf(list, scope, saved.ancestors) : []);
-    const unknown = past.pending.values().map((key) => ({ key }));
-    for (const { key } of withoutKeys(unknown, planned(), spool))
-      report.add({ keyspace, key, stored: [], versions: [] }, 'skipped', unknownReason);
-    const damaged = candidatesOf(past, scope, ancestors).filter(
-      ({ deletedUs = Infinity, links }) => deletedUs < Infinity || links.length > 0,
-    );
-    await plan.add(target, withoutKeys(damaged, planned(), spool), policy);
-  }
-}
-
-/** Names each `--key` that is deleted, and that neither the file nor the logs have. */
+/** Names each `--key` that does not exist, and that neither the file nor the logs have. */
 async function reportAbsent(
-  { target: { keyspace }, keys }: SavedKeyspace,
-  later: readonly PastKeys[],
+  { lists }: Saved,
+  later: readonly PastKeys[] | undefined,
   { ctx, scope, spool, targets, policy, report }: Revert,
 ): Promise<void> {
-  if (!scope.keys || !scope.keyspaces.has(keyspace)) return;
-  const past = later.find(({ target }) => target.keyspace === keyspace);
-  const named = Iterator.from(past?.missing ?? scope.keys).map((key) => ({ keyspace, key }));
-  for (const id of await targets.findDeleted([...withoutKeys(named, keys, spool)])) {
-    const change = { ...refOf(id), stored: [], versions: [] };
+  const selected = lists.filter(({ target }) => scope.keyspaces.has(target.keyspace));
+  const refs = selected.flatMap(({ target: { keyspace }, keys }) => {
+    const named = Iterator.from(pastOf(later, keyspace)?.missing ?? scope.keys ?? []);
+    return [
+      ...withoutKeys(
+        named.map((key) => ({ keyspace, key })),
+        keys,
+        spool,
+      ),
+    ];
+  });
+  const written = await targets.findWritten(refs);
+  const absent = refs.filter((ref) => written.get(idOf(ref)) !== true);
+  const byKey = Map.groupBy(absent, ({ key }) => key);
+  for (const ref of absent) {
+    const isDeleted = written.has(idOf(ref));
+    // A `--key` applies to each `--keyspace`, and need exist in only one.
+    const isNowhere = byKey.get(ref.key)?.length === selected.length;
+    if (policy.onlyDeleted && (isDeleted || isNowhere))
+      report.add({ ...ref, stored: [], versions: [] }, 'skipped', absentReason);
     // Any other revert returns to the backup's moment, at which the key did not exist.
-    if (policy.onlyDeleted) report.add(change, 'skipped', `It ${absentReason}`);
-    else ctx.printErr(`Warning: ${printable(id)} ${absentReason}\n`);
+    else if (isDeleted)
+      ctx.printErr(
+        `Warning: ${printable(idOf(ref))} was deleted or has expired, but is not in the backup, so it stays missing.\n`,
+      );
   }
+}
+
+function pastOf(later: readonly PastKeys[] | undefined, keyspace: string): PastKeys | undefined {
+  return later?.find(({ target }) => target.keyspace === keyspace);
 }

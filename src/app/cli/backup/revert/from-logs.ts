@@ -60,13 +60,9 @@ export function logSource(timeMs: number): RevertSource {
       }
     },
     explain({ ctx, policy }) {
-      const unread = new Set(all.flatMap((past) => past.unread));
       const lines = [
         ...(policy.onlyDeleted ? [] : all.flatMap(describeMissing)),
-        ...[...unread].map(
-          (replica) =>
-            `Warning: the log of ${printable(replica)} was not used, so a write that only it had is not taken into account.`,
-        ),
+        ...describeUnread(all),
         policy.onlyDeleted
           ? `Keys that were deleted since ${time} return with their last values.`
           : `Keys return as they were at ${time}.`,
@@ -142,6 +138,13 @@ function missingEverywhere(all: readonly PastKeys[], scope: Scope): ReadonlySet<
   const missing = all.flatMap((past) => [...past.missing]);
   const groups = Map.groupBy(missing, (key) => key);
   return new Set(missing.filter((key) => groups.get(key)?.length === scope.keyspaces.size));
+}
+
+export function describeUnread(all: readonly PastKeys[]): readonly string[] {
+  return [...new Set(all.flatMap((past) => past.unread))].map(
+    (replica) =>
+      `Warning: the log of ${printable(replica)} was not used, so a write that only it had is not taken into account.`,
+  );
 }
 
 function describeMissing({ target: { keyspace }, missing }: PastKeys): readonly string[] {

@@ -75,12 +75,13 @@ export class Targets {
 
   /** Returns the IDs of the keys that have a tombstone. */
   async findDeleted(refs: readonly KeyRef[]): Promise<ReadonlySet<string>> {
-    const written = await findWritten(refs, {
-      command: 'revert',
-      destinationOf: this.get,
-      clock: this.#clock,
-    });
+    const written = await this.findWritten(refs);
     return new Set(written.keys().filter((id) => !written.get(id)));
+  }
+
+  /** Returns whether each key exists, by ID. A key that was never written, or was purged, is left out. */
+  findWritten(refs: readonly KeyRef[]): Promise<ReadonlyMap<string, boolean>> {
+    return findWritten(refs, { command: 'revert', destinationOf: this.get, clock: this.#clock });
   }
 
   /** Yields the live keys with a prefix. */
