@@ -7,32 +7,51 @@ import {
   resetParts,
   resetTotalOf,
 } from './counter.ts';
-import { sumOf } from './decimal.ts';
+import { withSubtotal } from './counter-history.ts';
+import { differenceOf, sumOf } from './decimal.ts';
 import type { DocumentEditor } from './editor.ts';
 import type { Part, PartOf } from './document.ts';
 import { isStepOver } from '../../base/runtime/steps.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
 
-/** Adds to the running total of the minting replica. If the amount is that of `once` parts, `range` has their counters. */
-export function addToTotal(
+/** Adds to the running total of the minting replica. */
+export function addToTotal(editor: DocumentEditor, at: string, amount: string): void {
+  const { dot, keepsSubtotals } = editor.by;
+  changeTotal(editor, at, (total) => {
+    const text = sumOf([total.text, amount]);
+    if (!keepsSubtotals) return { ...total, text };
+    const plain = differenceOf(text, total.folded?.[1] ?? '0');
+    return { ...total, text, plainSums: withSubtotal(total.plainSums ?? [], [dot.counter, plain]) };
+  });
+}
+
+/** Moves `once` parts into the running total of the minting replica. */
+function foldIntoTotal(editor: DocumentEditor, at: string, parts: readonly PartOf<'once'>[]): void {
+  changeTotal(editor, at, (total) => {
+    let { text, folded, foldedSums = [] } = total;
+    for (const { dot, text: amount } of parts.toSorted((a, b) => compareDots(a.dot, b.dot))) {
+      const [last, sum, first] = folded ?? [0, '0', dot.counter];
+      text = sumOf([text, amount]);
+      folded = [Math.max(last, dot.counter), sumOf([sum, amount]), first];
+      if (editor.by.keepsSubtotals) foldedSums = withSubtotal(foldedSums, [folded[0], folded[1]]);
+    }
+    return { ...total, text, ...(folded && { folded }), ...(foldedSums[0] && { foldedSums }) };
+  });
+}
+
+function changeTotal(
   editor: DocumentEditor,
   at: string,
-  amount: string,
-  range?: { readonly first: number; readonly last: number },
+  change: (total: PartOf<'total'>) => PartOf<'total'>,
 ): void {
   const { dot } = editor.by;
   const partsHere = editor.at(at);
   const own = partsHere.find(
     (part): part is PartOf<'total'> => part.kind === 'total' && part.dot.actor === dot.actor,
   );
-  const text = sumOf([own?.text ?? '0', amount]);
-  const [last, sum, first] = own?.folded ?? [0, '0'];
-  const next: Part = {
-    ...(own ? { ...own, dot, text } : { at, dot, kind: 'total', text, from: dot.counter }),
-    ...(range && {
-      folded: [Math.max(last, range.last), sumOf([sum, amount]), first ?? range.first],
-    }),
-  };
+  const next = change(
+    own ? { ...own, dot } : { at, dot, kind: 'total', text: '0', from: dot.counter },
+  );
   editor.set(at, [...partsHere.filter((part) => part !== own), next]);
 }
 
@@ -102,14 +121,7 @@ function foldIncrements(editor: DocumentEditor, at: string): void {
     at,
     remaining.filter((part) => !isDue(part)),
   );
-  if (counted.length === 0) return;
-  // A document can have more parts than a call can have arguments, so `Math.min` cannot take them all.
-  const range = { first: Infinity, last: 0 };
-  for (const part of counted) {
-    range.first = Math.min(range.first, part.dot.counter);
-    range.last = Math.max(range.last, part.dot.counter);
-  }
-  addToTotal(editor, at, sumOf(counted.map(({ text }) => text)), range);
+  if (counted.length > 0) foldIntoTotal(editor, at, counted);
 }
 
 function foldResets(editor: DocumentEditor, at: string): void {

@@ -14,6 +14,9 @@ export type SeenTotal = readonly [
   foldedUpTo?: number,
 ];
 
+/** The sum of a replica's increments of one kind, up to and including the one with this dot counter. */
+export type Subtotal = readonly [counter: number, sum: string];
+
 /** A `once` part that a reset removed. */
 export type SeenIncrement = readonly [counter: number, amount: string];
 
@@ -45,6 +48,7 @@ type Content =
   /**
    * The running total of the minting replica, which started at dot counter `from`. `less` is the amount observed by the
    * latest reset that the replica knows of. `folded` has the sum of the `once` parts in it, and their dot counters' range.
+   * `foldedSums` has earlier values of that sum, and `plainSums` of the rest; see `counter-history`.
    */
   | {
       readonly kind: 'total';
@@ -52,6 +56,8 @@ type Content =
       readonly from: number;
       readonly less?: SeenTotal;
       readonly folded?: readonly [last: number, sum: string, first: number];
+      readonly plainSums?: readonly Subtotal[];
+      readonly foldedSums?: readonly Subtotal[];
     }
   /**
    * An increment with an idempotency key. It counts once, however many replicas minted it. `after` has the dots of the

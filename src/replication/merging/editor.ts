@@ -28,6 +28,8 @@ export interface EditContext {
   readonly hasRecord: (id: string) => boolean;
   /** An increment with this idempotency key and a lower dot counter is an earlier write, not an attempt of this one. */
   readonly attemptsFromUs?: number | undefined;
+  /** True if the write's replica may have missed the creation of another record under this key. */
+  readonly keepsSubtotals?: boolean | undefined;
 }
 
 export interface PathValue {

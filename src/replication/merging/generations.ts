@@ -2,8 +2,9 @@
 import type { Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
 import type { Generation } from '../causality/stored-parts.ts';
-import { covers, emptyVector } from '../causality/version-vector.ts';
+import { covers, emptyVector, type VersionVector } from '../causality/version-vector.ts';
 import { findChanged } from '../../base/json/equal.ts';
+import { withoutIncrementsBefore } from './counter-history.ts';
 import type { Part } from './document.ts';
 import { seenBy } from './stored-document.ts';
 
@@ -26,17 +27,26 @@ export function withoutFormerRecords(versions: readonly Sibling[]): readonly Sib
 }
 
 /**
- * Returns a test for the parts that are older than the record and that it has not seen. These belong to a deleted
- * record. A later edit may be meant for the new one, even if its replica still held the former.
+ * Returns a function that removes from a part what is older than the record, unless the record has seen it. That belongs
+ * to a deleted record. A later edit may be meant for the new one, even if its replica still held the former.
  */
-export function formerPartTest(
+export function formerEditRemover(
   versions: readonly Sibling[],
-): ((part: Part) => boolean) | undefined {
+): ((part: Part) => readonly Part[]) | undefined {
   if (versions.length < 2) return undefined;
   const [created, startedAtUs] = [latestCreation(versions), latestStart(versions)];
   if (!created || !startedAtUs) return undefined;
-  const contexts = versions.map(seenBy).filter((seen) => covers(seen, created));
-  return ({ dot }) => dot.counter < startedAtUs && !contexts.some((seen) => covers(seen, dot));
+  const contexts = versions.map(seenBy);
+  const current = contexts.filter((seen) => covers(seen, created));
+  const former = contexts.filter((seen) => !covers(seen, created));
+  return (part) => {
+    const isIn = (seen: VersionVector): boolean => covers(seen, part.dot);
+    if (part.dot.counter < startedAtUs && !current.some(isIn)) return [];
+    // Even if the record has seen this total, the join may have taken the copy of a former version.
+    return part.kind === 'total' && former.some(isIn)
+      ? withoutIncrementsBefore(part, startedAtUs)
+      : [part];
+  };
 }
 
 interface Creation {

@@ -1,15 +1,15 @@
 import { unreplacedVersions, type Cell, type Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
-import type { MergingDocument } from './document.ts';
+import type { MergingDocument, Part } from './document.ts';
 import { joinAttempts } from './duplicates.ts';
 import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
-import { formerPartTest, withoutFormerRecords } from './generations.ts';
+import { formerEditRemover, withoutFormerRecords } from './generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { orderOf } from './member-order.ts';
 import { hasInexactLists } from './stored-document.ts';
 import { listNodes, textOf, viewOf } from './view.ts';
 import { resultOf } from '../../base/runtime/pauses.ts';
-import { filterInSteps } from '../../base/runtime/steps.ts';
+import { forEachInSteps } from '../../base/runtime/steps.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
 import { withEarliestTimes } from './renewal.ts';
 
@@ -32,13 +32,14 @@ export function* documentOf(
 ): Steps<MergingDocument> {
   const joined = yield* withEarliestTimes(yield* joinAttempts(versions, outcomes), versions);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
-  const isFormer = formerPartTest(versions);
-  if (restartedAtUs === 0 && !isFormer) return joined;
-  // Resets are retained, because the totals they subtract from may still arrive.
-  const parts = yield* filterInSteps(
-    joined.parts,
-    (part) => part.kind === 'taken' || (part.dot.counter >= restartedAtUs && !isFormer?.(part)),
-  );
+  const withoutFormer = formerEditRemover(versions);
+  if (restartedAtUs === 0 && !withoutFormer) return joined;
+  const parts: Part[] = [];
+  yield* forEachInSteps(joined.parts, (part) => {
+    // Resets are retained, because the totals they subtract from may still arrive.
+    if (part.kind === 'taken') parts.push(part);
+    else if (part.dot.counter >= restartedAtUs) parts.push(...(withoutFormer?.(part) ?? [part]));
+  });
   return { ...joined, parts };
 }
 

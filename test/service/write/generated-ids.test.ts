@@ -202,7 +202,14 @@ describe('a record with a chosen ID that is deleted and created again during a p
     expect(await read()).toEqual({ ...fresh, tags: ['later'] });
   });
 
-  test('ends with exactly the elements that were added since its latest creation', async () => {
+  test('counts a later increment without the earlier ones of its replica', async () => {
+    const { send, heal, read } = await replace();
+    for (let nth = 0; nth < 10; nth += 1) await send('us', change(increment), 'LOCAL_QUORUM');
+    await heal();
+    expect(await read()).toEqual({ ...fresh, seats: 10 });
+  });
+
+  test('ends with exactly the elements and increments since its latest creation', async () => {
     const step = fc.constantFrom('us', 'us', 'eu', 'replace', 'heal');
     const property = fc.asyncProperty(fc.array(step, { maxLength: 10 }), async (steps) => {
       const { bench, send, heal, read } = await replace();
@@ -226,7 +233,7 @@ describe('a record with a chosen ID that is deleted and created again during a p
       await heal();
       const record = await read();
       expect([record.title, record.tags.toSorted()]).toEqual(['new', tags]);
-      expect(record.seats).toBeGreaterThanOrEqual(tags.length);
+      expect(record.seats).toBe(tags.length);
     });
     await fc.assert(property, { numRuns: 12 });
   });

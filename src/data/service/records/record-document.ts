@@ -50,6 +50,7 @@ export function recordSchema(change: RecordChange): DocumentSchema {
     upsert,
     deletesRecord: action === 'delete',
     startsRecord: (action === 'create' || action === 'upsert') && !shape.isGenerated,
+    hasChosenId: !shape.isGenerated,
     timeFields: timeFieldsOf(shape),
     typeAt: scalarTypesIn(shape),
     checkBefore(before, isRetry) {

@@ -24,6 +24,8 @@ export interface DocumentSchema {
   readonly deletesRecord?: boolean;
   /** If true, the write creates a record that has nothing to do with a former one under its ID. */
   readonly startsRecord?: boolean;
+  /** If true, clients choose the IDs, so another record can take this one's ID. */
+  readonly hasChosenId?: boolean;
   /** Set if all records under one ID are the same record, which an upsert can renew. */
   readonly renewable?: {
     /** The paths of embedded objects. */

@@ -45,7 +45,7 @@ import {
 } from '../../merging/plain-document.ts';
 import { applyPut } from '../../merging/put.ts';
 import { nextRemovals } from '../../merging/removals.ts';
-import { encodeDocument } from '../../merging/stored-document.ts';
+import { CONSENSUS_ACTOR, encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';
 import { mapInSteps } from '../../../base/runtime/steps.ts';
 import { finish, type Steps } from '../../../base/runtime/time-slices.ts';
@@ -325,6 +325,8 @@ function editContextOf(cell: Cell, change: DocumentChange, dot: Dot): EditContex
     hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
     attemptsFromUs:
       change.retryable && earliestAttemptUs(cell.outcomes, change.retryable.id, dot.counter),
+    // A round reads a majority, and so misses no creation.
+    keepsSubtotals: change.merging.schema?.hasChosenId && dot.actor !== CONSENSUS_ACTOR,
   };
 }
 
