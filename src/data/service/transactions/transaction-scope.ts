@@ -1,6 +1,7 @@
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
+import type { LevelRaises } from '../../metadata/keyspaces/level-raises.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import {
   requestTimes,
@@ -15,6 +16,7 @@ import { ordinaryWritesError } from './transaction-errors.ts';
 export interface TransactionScopeDeps {
   readonly coordinator: Deps;
   readonly directory: Directory;
+  readonly levelRaises: LevelRaises;
   readonly requests: RequestLifecycle;
   readonly timeouts: TimeoutRules;
 }
@@ -25,7 +27,10 @@ export interface TransactionScope extends RequestScope {
   readonly of: (keyspace: string) => RequestScope;
 }
 
-/** Starts a request at LINEARIZABLE. Throws BAD_USER_INPUT for a keyspace that allows ordinary writes. */
+/**
+ * Starts a request at LINEARIZABLE. Throws BAD_USER_INPUT for a keyspace that allows ordinary writes, and CONTENDED for
+ * one that has just stopped allowing them.
+ */
 export async function startTransactionScope(
   deps: TransactionScopeDeps,
   call: Call,
@@ -59,15 +64,16 @@ export async function startTransactionScope(
 }
 
 async function requireConsensusOnly(
-  { directory }: TransactionScopeDeps,
+  { directory, levelRaises }: TransactionScopeDeps,
   { tenant, name }: { tenant: string; name: string },
   { times, action }: { times: RequestTimes; action: string },
 ): Promise<Keyspace> {
   const cached =
     directory.getFresh(tenant, name) ?? (await directory.require(tenant, name, times.deadlineMs));
-  if (cached.minimumWriteLevel === 'LINEARIZABLE') return cached;
+  if (cached.minimumWriteLevel === 'LINEARIZABLE' && levelRaises.isEffective(cached)) return cached;
   // The user may just have raised the level through another gateway.
   const current = (await directory.reload(tenant, name, times.deadlineMs)) ?? cached;
-  if (current.minimumWriteLevel === 'LINEARIZABLE') return current;
-  throw ordinaryWritesError(current, action);
+  if (current.minimumWriteLevel !== 'LINEARIZABLE') throw ordinaryWritesError(current, action);
+  levelRaises.check(current, action);
+  return current;
 }
