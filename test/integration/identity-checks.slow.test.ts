@@ -1,9 +1,12 @@
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import { systemClock as clock } from '../../src/base/runtime/clock.ts';
 import { deadlineIn } from '../../src/base/runtime/deadline.ts';
 import { silentLog as log } from '../../src/base/runtime/log.ts';
 import { createMetrics } from '../../src/base/runtime/metrics.ts';
 import { systemRandom as random } from '../../src/base/runtime/random.ts';
+import { nextBallot } from '../../src/replication/causality/ballot.ts';
 import { emptyCell } from '../../src/replication/causality/cell.ts';
 import { fullRing } from '../../src/replication/replica/buckets.ts';
 import { Incarnations } from '../../src/replication/repair/identity/incarnations.ts';
@@ -120,6 +123,30 @@ test.each([
   await useTransactionIds(logRow);
   await reconnect();
   expect(replica.state).toBe('UP');
+});
+
+test('a copy that lacks only a promise keeps its vote, and refuses the ballots below it', async () => {
+  const ref = { tenant: 'acme', storageName: 'carts', key: 'promised' };
+  const ballotNow = (number) => nextBallot(0, { number, nowMs: clock.nowMs() });
+  const isPromised = async (ballot) => (await database.prepare(ref, ballot, soon())).promised;
+  const copy = await cluster.disks.copyDisk(replica.id);
+  await reconnect();
+  const [lower, promised] = [ballotNow(1), ballotNow(2)];
+  expect(await eventually(() => isPromised(promised))).toBe(true);
+  await cluster.disks.restoreDisk(replica.id, copy);
+  await useTransactionIds();
+  await reconnect();
+  expect([replica.state, await isPromised(lower)]).toEqual(['UP', false]);
+  expect(await isPromised(ballotNow(1))).toBe(true);
+});
+
+test('a complete copy that starts in recovery does not vote, as the runbook says', async () => {
+  const copy = await cluster.disks.copyDisk(replica.id);
+  writeFileSync(join(copy, 'recovery.signal'), '');
+  appendFileSync(join(copy, 'postgresql.auto.conf'), "restore_command = 'false'\n");
+  await cluster.disks.restoreDisk(replica.id, copy);
+  await reconnect();
+  expect(replica.state).toBe('REPAIRING');
 });
 
 test('a heartbeat does not advance a restored copy that has not been examined', async () => {

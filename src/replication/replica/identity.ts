@@ -123,6 +123,11 @@ export interface IdentityStore {
    * Absent for in-memory replicas, where nothing else uses transaction IDs, so that `watermark` is enough.
    */
   lacksWrites?(identity: ReplicaIdentity, options: CallOptions): Promise<boolean>;
+  /**
+   * If the server has restarted since the replica was admitted, raises the promise floor to the time of that start.
+   * Promises are not logged, so nothing else shows that a restored copy lacks one. Absent for in-memory replicas.
+   */
+  coverEarlierPromises?(identity: ReplicaIdentity, options: CallOptions): Promise<void>;
   /** Reads the database's wall clock, in Unix ms. Absent if the replica has no independent clock. */
   readClock?(options: CallOptions): Promise<number>;
   changeStatus(change: StatusChange, options: CallOptions): Promise<boolean>;

@@ -190,6 +190,7 @@ export class Incarnations {
     if (kind === 'behind') await this.#startRepair(replica, { identity, why, deadlineMs });
     else if (kind === 'moved') await this.#adoptMovedDatabase(replica, identity, deadlineMs);
     else if (kind === 'resumed') await replica.identityStore.resume({ deadlineMs });
+    else await replica.identityStore.coverEarlierPromises?.(identity, { deadlineMs });
     return kind === 'usable';
   }
 

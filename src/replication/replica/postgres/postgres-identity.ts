@@ -1,6 +1,7 @@
 import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Log } from '../../../base/runtime/log.ts';
 import type { Metrics } from '../../../base/runtime/metrics.ts';
+import { nextBallot } from '../../causality/ballot.ts';
 import type {
   BootstrapPromise,
   ProposerNumber,
@@ -9,12 +10,13 @@ import type {
   StatusChange,
   Observation,
 } from '../identity.ts';
-import type { CallOptions } from '../replica.ts';
+import { ReplicaError, type CallOptions } from '../replica.ts';
 import { Batcher } from './batching/batcher.ts';
 import type { SharedConnections } from './batching/shared-connections.ts';
 import { maxConnectMs, type Connection, type Row } from './connection/connection.ts';
 import { levelOfSession } from './gateway-names.ts';
 import { parseIdentity, parseObservation } from './identity-rows.ts';
+import { raisePromiseFloor } from './statements/empty-row-statements.ts';
 import * as sql from './statements/identity-statements.ts';
 import type { Statement } from './statements/statements.ts';
 
@@ -105,6 +107,20 @@ export class PostgresIdentity implements IdentityStore {
     const values = [incarnation, xids, commits.map(({ serverMs }) => serverMs)];
     const query = { statement: sql.findLostCommit, writes: false };
     return (await this.run(query, values, options.deadlineMs)).length > 0;
+  }
+
+  async coverEarlierPromises(identity: ReplicaIdentity, options: CallOptions): Promise<void> {
+    const { status, statusAgeMs, clockOffsetMs, boot } = identity;
+    const nowMs = this.#options.clock.nowMs();
+    const startedMs = Number(boot.split(' ')[1]) * 1_000;
+    if (status !== 'admitted' || startedMs <= nowMs + clockOffsetMs - statusAgeMs) return;
+    // A server whose clock is ahead must not push every ballot into the future.
+    const floor = nextBallot(0, { number: 0, nowMs: Math.min(startedMs, nowMs) });
+    const query = { statement: raisePromiseFloor, writes: true };
+    await this.run(query, [floor], options.deadlineMs).catch((error: unknown) => {
+      // A database that refuses writes accepts no ballot either, and can still serve reads.
+      if (!(error instanceof ReplicaError) || error.fault !== 'REFUSED') throw error;
+    });
   }
 
   async readIdentity({ deadlineMs }: CallOptions): Promise<ReplicaIdentity> {
