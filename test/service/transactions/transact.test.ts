@@ -1,4 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
+import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import { revisionOf } from '../../../src/data/service/entry.ts';
 import { Reader } from '../../../src/data/service/read/reader.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
@@ -229,6 +230,22 @@ describe('after the minimum level is raised', () => {
     await bench.clock.advance(35_000);
     await bench.run(first.store.updateKeyspace(me, 'accounts', { maxSiblings: 9 }));
     expect((await second.transact(transfer)).applied).toBe(true);
+  });
+
+  test('a gateway that cannot load the keyspace stops accepting ordinary writes', async () => {
+    const { bench, second } = await raise();
+    await bench.clock.advance(5_000);
+    for (const { inner: replica } of bench.replicas) {
+      const read = replica.read.bind(replica);
+      replica.read = (ref, options) =>
+        ref.storageName === 'keyspaces'
+          ? Promise.reject(new ReplicaError('REFUSED', 'unreachable', false))
+          : read(ref, options);
+    }
+    expect(await rejectionOf(second.put('ada', 5, { level: 'QUORUM' }))).toMatchObject({
+      code: 'QUORUM_UNAVAILABLE',
+      message: expect.stringContaining('its minimumWriteLevel has changed'),
+    });
   });
 
   test('a replica that is down delays transactions until it is back', async () => {
