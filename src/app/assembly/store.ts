@@ -21,7 +21,6 @@ import { createDataStore, type DataStore } from '../../data/service/data-store.t
 import type { IndexBuilder, IndexBuildSettings } from '../../data/service/indexes/index-builder.ts';
 import type { IndexManager } from '../../data/service/indexes/index-manager.ts';
 import { JobRunner } from '../../data/service/jobs/job-runner.ts';
-import { LevelRaises } from '../../data/metadata/keyspaces/level-raises.ts';
 import { Directory } from '../../data/metadata/keyspaces/directory.ts';
 import { createSigner, type Signer } from '../../data/service/signing/signer.ts';
 import type { Deps } from '../../replication/coordinator/deps.ts';
@@ -223,13 +222,10 @@ function assembleService(options: StoreOptions, core: { coordinator: Deps; clust
   const indexing = assembleIndexes(deps, jobs, { ...passive, ...options.indexes });
   const onIndexBuilding = indexing.indexBuilder.wake;
   const cache = new ReadCache(core, options.readCache);
-  const levelRaises = new LevelRaises(deps);
-  directory.onChanged = levelRaises.spread;
   const store: DataStore = createDataStore({
     ...deps,
     ...indexing,
     cache,
-    levelRaises,
     onIndexBuilding,
     createFinisher: () => new CascadeFinisher({ ...deps, store }),
   });

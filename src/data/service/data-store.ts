@@ -6,7 +6,6 @@ import type { ReadCache } from './cache/read-cache.ts';
 import type { Cluster } from '../metadata/cluster/cluster.ts';
 import { count } from './count/count.ts';
 import { HealthCheck } from './health/health-check.ts';
-import type { LevelRaises } from '../metadata/keyspaces/level-raises.ts';
 import type { Directory } from '../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../metadata/keyspaces/keyspace.ts';
 import { listKeyspaces } from '../metadata/keyspaces/mirrored-keyspaces.ts';
@@ -43,7 +42,6 @@ export interface DataStoreDeps {
   readonly coordinator: Deps;
   readonly cluster: Cluster;
   readonly directory: Directory;
-  readonly levelRaises: LevelRaises;
   readonly indexes: IndexAdministration;
   readonly onIndexBuilding: FindDeps['onIndexBuilding'];
   readonly createFinisher: WriterDeps['createFinisher'];

@@ -5,7 +5,6 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { systemClock } from '../../../src/base/runtime/clock.ts';
 import { runAt } from '../../support/command.ts';
 import { startMemoryEdge } from '../../support/edge.ts';
-import { eventually } from '../../support/store.ts';
 import { openSite } from '../backup/cluster.ts';
 import { faults, startLossyGateway } from '../lossy-gateway.ts';
 
@@ -70,16 +69,8 @@ test('the command that a refused keyspace suggests works', async () => {
   const { message } = await transact(input).catch((error) => error);
   const [, command] = /quorate (keyspace update [\w -]+ LINEARIZABLE)/.exec(message);
   expect((await run(command.split(' '))).code).toBe(0);
-  await expect(transact(input)).rejects.toThrow(/has been raised/);
-  const raised = await eventually(async () => {
-    const keyspace = (await assembled.directory.all()).find(({ name }) => name === 'plain');
-    expect(keyspace.levelRaise.effectiveAtMs).toBeDefined();
-    return keyspace;
-  });
-  // Skips the wait for the longest request.
-  await assembled.directory.scheduleRaise(raised, 0);
   expect((await transact(input)).code).toBe(0);
-}, 60_000);
+});
 
 describe('an idempotency key', () => {
   const count = (key) => {

@@ -1,5 +1,4 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { ReplicaError } from '../../../src/replication/replica/replica.ts';
 import { revisionOf } from '../../../src/data/service/entry.ts';
 import { Reader } from '../../../src/data/service/read/reader.ts';
 import { me, rejectionOf } from '../../support/bench.ts';
@@ -202,62 +201,26 @@ describe('bad input is refused before anything is written', () => {
   });
 });
 
-describe('after the minimum level is raised', () => {
-  async function raise(before = () => undefined) {
-    const bank = await openBank({});
-    await bank.second.get('ada');
-    await before(bank);
-    await bank.bench.run(bank.first.store.updateKeyspace(me, 'accounts', consensusOnly));
-    return bank;
-  }
-  const refusal = { code: 'CONTENDED', message: expect.stringContaining('has been raised') };
+test('a level that another gateway has just raised is accepted', async () => {
+  const bank = await openBank({});
+  await bank.second.get('ada');
+  await bank.bench.run(bank.first.store.updateKeyspace(me, 'accounts', consensusOnly));
+  expect((await bank.second.transact(transfer)).applied).toBe(true);
+  expect((await bank.second.get('ada')).entry.live).toHaveLength(1);
+  expect(await bank.balances()).toEqual([70, 130]);
+});
 
-  test('a transaction is refused until no ordinary write can arrive, and then sees the last one', async () => {
-    const { bench, first, second, balances } = await raise();
-    expect(await rejectionOf(first.transact(transfer))).toMatchObject(refusal);
-    await second.put('ada', 5, { level: 'QUORUM' });
-    expect(await rejectionOf(second.snapshot(['ada', 'bob']))).toMatchObject(refusal);
-    await bench.clock.advance(33_000);
-    const error = await rejectionOf(second.transact(transfer));
-    expect(error).toMatchObject(refusal);
-    await bench.clock.advance(error.details.retryAfterMs);
-    expect((await second.transact(transfer)).applied).toBe(false);
-    expect(await balances()).toEqual([5, 100]);
-  });
-
-  test('a later transaction runs at once, and no other change makes it wait', async () => {
-    const { bench, first, second } = await raise();
-    await bench.clock.advance(35_000);
-    await bench.run(first.store.updateKeyspace(me, 'accounts', { maxSiblings: 9 }));
-    expect((await second.transact(transfer)).applied).toBe(true);
-  });
-
-  test('a gateway that cannot load the keyspace stops accepting ordinary writes', async () => {
-    const { bench, second } = await raise();
-    await bench.clock.advance(5_000);
-    for (const { inner: replica } of bench.replicas) {
-      const read = replica.read.bind(replica);
-      replica.read = (ref, options) =>
-        ref.storageName === 'keyspaces'
-          ? Promise.reject(new ReplicaError('REFUSED', 'unreachable', false))
-          : read(ref, options);
-    }
-    expect(await rejectionOf(second.put('ada', 5, { level: 'QUORUM' }))).toMatchObject({
-      code: 'QUORUM_UNAVAILABLE',
-      message: expect.stringContaining('its minimumWriteLevel has changed'),
-    });
-  });
-
-  test('a replica that is down delays transactions until it is back', async () => {
-    const { bench, second } = await raise((bank) => bank.bench.replicas[2].all('down'));
-    await bench.clock.advance(60_000);
-    expect(await rejectionOf(second.transact(transfer))).toMatchObject(refusal);
-    bench.replicas[2].all(undefined);
-    await bench.clock.advance(10_000);
-    expect(await rejectionOf(second.transact(transfer))).toMatchObject(refusal);
-    await bench.clock.advance(35_000);
-    expect((await second.transact(transfer)).applied).toBe(true);
-  });
+test('an ordinary write that missed the lock survives beside the transaction', async () => {
+  const bank = await openBank({});
+  await bank.second.get('ada');
+  await bank.bench.run(bank.first.store.updateKeyspace(me, 'accounts', consensusOnly));
+  const resume = await stall(bank, 'prepared');
+  await bank.second.put('ada', 5, { level: 'QUORUM' });
+  await resume();
+  const values = async () => (await bank.first.get('ada')).entry.live.map(({ value }) => value);
+  expect((await values()).sort()).toEqual(['5', '70']);
+  await bank.bench.quiet();
+  expect((await values()).sort()).toEqual(['5', '70']);
 });
 
 test('64 clients on 10 accounts all commit, and none aborts another', async () => {

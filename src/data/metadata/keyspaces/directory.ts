@@ -16,7 +16,7 @@ import {
   applyChanges,
   settingsWithDefaults,
   addDroppedGeneration,
-  withChangeNotes,
+  withRulesTime,
   type KeyspaceRecord,
 } from './keyspace-record.ts';
 import {
@@ -90,8 +90,6 @@ export class Directory {
   readonly dropped: DroppedKeyspaces;
   /** Called after this gateway has dropped a keyspace with a unique index. */
   onUniqueDropped = (): void => undefined;
-  /** Called after this gateway has updated a keyspace's settings, or pushed them. */
-  onChanged = (_keyspace: Keyspace): void => undefined;
   #hasSeenCatalog = false;
 
   constructor(deps: Deps, cluster: Cluster, replicationFactor: number) {
@@ -303,9 +301,9 @@ export class Directory {
       if (!before || before.dropped) return undefined;
       const settings = applyTo(keyspaceOf(tenant, name, before), before.settings);
       const after = { ...before, version: before.version + 1, settings } as KeyspaceRecord;
-      return withChangeNotes(before, after, this.#deps.clock.nowMs());
+      return withRulesTime(before, after, this.#deps.clock.nowMs());
     });
-    return record ? this.#announce(tenant, name, record) : this.require(tenant, name);
+    return record ? this.#keyspaceOf(tenant, name, record) : this.require(tenant, name);
   }
 
   /**
@@ -332,20 +330,9 @@ export class Directory {
     modify: (before: KeyspaceRecord | undefined) => KeyspaceRecord,
   ): Promise<Keyspace | undefined> {
     const record = await this.#records.change(keyOf(tenant, name), (before) =>
-      withChangeNotes(before, modify(before), this.#deps.clock.nowMs()),
+      withRulesTime(before, modify(before), this.#deps.clock.nowMs()),
     );
-    return record && this.#announce(tenant, name, record);
-  }
-
-  /** Stores the time at which this raise of the level takes effect. No setting changes, so the version stays. */
-  async scheduleRaise(keyspace: Keyspace, effectiveAtMs: number): Promise<void> {
-    const { tenant, name, storageName, levelRaise } = keyspace;
-    await this.#records.change(keyOf(tenant, name), (before) => {
-      if (!before?.levelRaise || !isDeepStrictEqual(before.levelRaise, levelRaise))
-        return undefined;
-      if (keyspaceOf(tenant, name, before).storageName !== storageName) return undefined;
-      return { ...before, levelRaise: { ...before.levelRaise, effectiveAtMs } };
-    });
+    return record && this.#keyspaceOf(tenant, name, record);
   }
 
   /** Stores the result of a preparation, unless the keyspace has changed since it was read. Returns whether it did. */
@@ -471,12 +458,6 @@ export class Directory {
 
   async #requireLatest(tenant: string, name: string): Promise<Keyspace> {
     return (await this.reload(tenant, name)) ?? this.require(tenant, name);
-  }
-
-  #announce(tenant: string, name: string, record: KeyspaceRecord): Keyspace {
-    const keyspace = this.#keyspaceOf(tenant, name, record);
-    if (!record.dropped) this.onChanged(keyspace);
-    return keyspace;
   }
 
   #keyspaceOf(tenant: string, name: string, record: KeyspaceRecord): Keyspace {

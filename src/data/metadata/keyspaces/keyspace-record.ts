@@ -136,7 +136,6 @@ const recordSchema = z.object({
   restoring: z.literal(true).optional(),
   settings: settingsSchema,
   rulesChangedAtMs: z.number().optional(),
-  levelRaise: z.object({ version: z.int(), effectiveAtMs: z.number().optional() }).optional(),
   /** Absent until the first index is created, so that the record stays as older gateways write it. */
   catalog: z.object({ version: z.int(), indexes: z.array(indexSchema).readonly() }).optional(),
   /** The fencing token of the last schema push that wrote this record. */
@@ -181,15 +180,7 @@ export function decodeKeyspaceRecord(cell: Cell): KeyspaceRecord | undefined {
 export function keyspaceOf(
   tenant: string,
   name: string,
-  {
-    generation,
-    version,
-    settings,
-    restoring,
-    catalog,
-    rulesChangedAtMs,
-    levelRaise,
-  }: KeyspaceRecord,
+  { generation, version, settings, restoring, catalog, rulesChangedAtMs }: KeyspaceRecord,
 ): Keyspace {
   return {
     tenant,
@@ -200,7 +191,6 @@ export function keyspaceOf(
     ...(catalog && { indexes: catalog.indexes, indexVersion: catalog.version }),
     ...(restoring && { isBeingRestored: true }),
     ...(rulesChangedAtMs !== undefined && { rulesChangedAtMs }),
-    ...(levelRaise && { levelRaise }),
   };
 }
 
@@ -213,19 +203,14 @@ export function hasSameRules(a: Ruled, b: Ruled): boolean {
   return textOf(a) === textOf(b);
 }
 
-/** Returns `after`, with a note if it replaces the rules of a live keyspace or ends its ordinary writes. */
-export function withChangeNotes(
+/** Returns `after`, with the time if it replaces the rules of a live keyspace. */
+export function withRulesTime(
   before: KeyspaceRecord | undefined,
   after: KeyspaceRecord,
   nowMs: number,
 ): KeyspaceRecord {
-  if (!before || before.dropped) return after;
-  const [was, is] = [before, after].map((one) => one.settings.minimumWriteLevel === 'LINEARIZABLE');
-  return {
-    ...after,
-    ...(!hasSameRules(before.settings, after.settings) && { rulesChangedAtMs: nowMs }),
-    ...(was !== is && { levelRaise: is ? { version: after.version } : undefined }),
-  };
+  const isSame = hasSameRules(before?.settings, after.settings);
+  return !before || before.dropped || isSame ? after : { ...after, rulesChangedAtMs: nowMs };
 }
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;

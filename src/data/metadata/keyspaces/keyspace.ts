@@ -39,11 +39,6 @@ export interface Keyspace {
   readonly isBeingRestored?: true;
   /** When the rules were last replaced, in Unix milliseconds. Undefined if they never were, or if an older release has written the record since. */
   readonly rulesChangedAtMs?: number;
-  /**
-   * Set if `minimumWriteLevel` became LINEARIZABLE in this version, after the keyspace was created. `effectiveAtMs` is the
-   * Unix time from which no weaker write can be stored, once that is known. See `LevelRaises`.
-   */
-  readonly levelRaise?: { readonly version: number; readonly effectiveAtMs?: number | undefined };
   readonly conflicts: PolicyName;
   /** The rule that picks the value of a key in conflict. Applies only to SIBLINGS. */
   readonly resolve: ResolveRule;
@@ -85,7 +80,6 @@ export type KeyspaceSettings = Omit<
   | 'version'
   | 'isBeingRestored'
   | 'rulesChangedAtMs'
-  | 'levelRaise'
   | 'indexes'
   | 'indexVersion'
 >;
@@ -129,7 +123,6 @@ export function toSettings({
   storageName: _storageName,
   isBeingRestored: _isBeingRestored,
   rulesChangedAtMs: _rulesChangedAtMs,
-  levelRaise: _levelRaise,
   version: _version,
   indexes: _indexes,
   indexVersion: _indexVersion,

@@ -8,8 +8,6 @@ import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import { forEachLimited } from '../../../base/runtime/limiter.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Keyspace } from './keyspace.ts';
-import { mayHaveModel } from './model-guards.ts';
-import { policies } from '../policies.ts';
 
 const timeoutMs = 5_000;
 const maxConcurrentKeyspaces = 8;
@@ -20,7 +18,7 @@ const recheckMs = 1_000;
  * Stores on every member the oldest version of a keyspace's record under which a gateway may write.
  *
  * Three replicas hold the record itself, and a gateway that cannot reach them keeps using its copy. It can write only
- * through a member, and so learns here that the copy no longer protects the model's fields, or allows too weak a level.
+ * through a member, and so learns here that the copy no longer protects the model's fields.
  */
 export class RequiredVersions {
   readonly #clock: Deps['clock'];
@@ -50,13 +48,11 @@ export class RequiredVersions {
   }
 
   /**
-   * Gives members that are new or have lost data the current versions of all models and of the keyspaces with a
-   * raised level, before they respond to `check`. These may be later than a push has required, which only refuses more writes.
+   * Gives members that are new or have lost data the current versions of all models, before they respond to `check`.
+   * These may be later than a push has required, which only refuses more writes.
    */
   async install(keyspaces: readonly Keyspace[], members: readonly GuardedReplica[]): Promise<void> {
-    const changed = keyspaces.filter(
-      ({ model, levelRaise, version = 1 }) => (model ?? levelRaise) && version > 1,
-    );
+    const changed = keyspaces.filter(({ model, version = 1 }) => model && version > 1);
     await forEachLimited(changed, maxConcurrentKeyspaces, (one) => this.store(one, members));
   }
 
@@ -82,18 +78,9 @@ export class RequiredVersions {
     if ((this.#known.get(ref.key)?.version ?? 0) > (keyspace.version ?? 0))
       throw unavailable(
         keyspace,
-        `its ${mayHaveModel(keyspace) ? 'model' : 'minimumWriteLevel'} has changed, and this gateway cannot load the new one`,
+        'its model has changed, and this gateway cannot load the new one',
       );
   }
-}
-
-/** Returns true if a later version can forbid a write that this one allows, and others may rely on that. */
-export function mayBecomeStricter(keyspace: Keyspace): boolean {
-  const { conflicts, minimumWriteLevel } = keyspace;
-  return (
-    mayHaveModel(keyspace) ||
-    (policies[conflicts].consensus && minimumWriteLevel !== 'LINEARIZABLE')
-  );
 }
 
 function refOf({ tenant, storageName }: Keyspace): CellRef {

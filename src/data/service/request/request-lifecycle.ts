@@ -4,7 +4,7 @@ import { StoreError } from '../../../base/errors.ts';
 import { withDeadline } from '../../../base/runtime/deadline.ts';
 import { checkWriteOptions } from './validation.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
-import { mayBecomeStricter } from '../../metadata/keyspaces/required-versions.ts';
+import { mayHaveModel } from '../../metadata/keyspaces/model-guards.ts';
 import type { RequestPath } from '../../metadata/levels.ts';
 import {
   abandonedError,
@@ -77,7 +77,7 @@ export class RequestLifecycle {
     if (resync) await awaitClock(coordinator, resync, times.deadlineMs);
     const fresh = directory.getFresh(caller.tenant, name);
     const keyspace = fresh ?? (await directory.require(caller.tenant, name, times.deadlineMs));
-    if (!fresh && path === 'write' && mayBecomeStricter(keyspace))
+    if (!fresh && path === 'write' && mayHaveModel(keyspace))
       await directory.checkWritable(keyspace, times.deadlineMs);
     const context = { path, times, region: coordinator.region, isLookup, finishesIntents };
     const requested = {

@@ -1,7 +1,6 @@
 import type { Deps } from '../../../replication/coordinator/deps.ts';
 import type { Directory } from '../../metadata/keyspaces/directory.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
-import type { LevelRaises } from '../../metadata/keyspaces/level-raises.ts';
 import type { RequestLifecycle } from '../request/request-lifecycle.ts';
 import {
   requestTimes,
@@ -16,7 +15,6 @@ import { ordinaryWritesError } from './transaction-errors.ts';
 export interface TransactionScopeDeps {
   readonly coordinator: Deps;
   readonly directory: Directory;
-  readonly levelRaises: LevelRaises;
   readonly requests: RequestLifecycle;
   readonly timeouts: TimeoutRules;
 }
@@ -27,10 +25,7 @@ export interface TransactionScope extends RequestScope {
   readonly of: (keyspace: string) => RequestScope;
 }
 
-/**
- * Starts a request at LINEARIZABLE. Throws BAD_USER_INPUT for a keyspace that allows ordinary writes, and CONTENDED for
- * one that has just stopped allowing them.
- */
+/** Starts a request at LINEARIZABLE. Throws BAD_USER_INPUT for a keyspace that allows ordinary writes. */
 export async function startTransactionScope(
   deps: TransactionScopeDeps,
   call: Call,
@@ -64,16 +59,15 @@ export async function startTransactionScope(
 }
 
 async function requireConsensusOnly(
-  { directory, levelRaises }: TransactionScopeDeps,
+  { directory }: TransactionScopeDeps,
   { tenant, name }: { tenant: string; name: string },
   { times, action }: { times: RequestTimes; action: string },
 ): Promise<Keyspace> {
   const cached =
     directory.getFresh(tenant, name) ?? (await directory.require(tenant, name, times.deadlineMs));
-  if (cached.minimumWriteLevel === 'LINEARIZABLE' && levelRaises.isEffective(cached)) return cached;
+  if (cached.minimumWriteLevel === 'LINEARIZABLE') return cached;
   // The user may just have raised the level through another gateway.
   const current = (await directory.reload(tenant, name, times.deadlineMs)) ?? cached;
-  if (current.minimumWriteLevel !== 'LINEARIZABLE') throw ordinaryWritesError(current, action);
-  levelRaises.check(current, action);
-  return current;
+  if (current.minimumWriteLevel === 'LINEARIZABLE') return current;
+  throw ordinaryWritesError(current, action);
 }
