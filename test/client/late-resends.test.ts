@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { useEntry } from '../../packages/client/src/react.ts';
+import { gql } from '@apollo/client';
+import { useEntry, useOutbox } from '../../packages/client/src/react.ts';
 import { createTypedWorld, mutations, outboxOf, sdl } from './typed-world.ts';
 import { createWorld, finish, keyspaces, pass } from './world.ts';
 
@@ -29,6 +30,16 @@ async function loseRequest(write) {
   return { outcome };
 }
 
+/** Sends a write to a proxy that reaches no gateway for eleven minutes. */
+async function failAtProxy(write) {
+  world.network.fate = () => ({ status: 502 });
+  const outcome = write();
+  await pass(11 * 60_000);
+  world.network.cut();
+  world.network.fate = () => ({});
+  return { outcome };
+}
+
 /** Writes after the socket has closed. */
 async function writeOffline(write) {
   world.network.cut();
@@ -49,6 +60,8 @@ describe('a typed mutation that is resent after an hour', () => {
   const edit = (id, title) => [mutations.update, { id, input: { title } }];
   const create = [mutations.create, { input: { id: 'x', projectId: 'p', due: 1, title: 'mine' } }];
   const remove = (id) => [mutations.remove, { id }];
+  const vote = (id) => [mutations.update, { id, input: { votes: { increment: 1 } } }];
+  const upsert = [mutations.upsert, { id: 'x', input: { projectId: 'p', due: 1, title: 'mine' } }];
   const createA = [mutations.create, { input: { id: 'a', projectId: 'p', due: 1, title: 'new' } }];
   const twoFields = [
     `mutation { one: createTask(input: { id: "x", projectId: "p", due: 1, title: "mine" }) { id }
@@ -57,11 +70,12 @@ describe('a typed mutation that is resent after an hour', () => {
   const titleOf = async (id) =>
     (await world.run('ann', `{ task(id: "${id}") { title } }`)).task?.title;
 
-  async function start(options?) {
+  async function start(options?, isLive = true) {
     world = await createTypedWorld(['ann'], 1, schema);
     world.network.restricted.add('ann');
     const client = world.connect(options);
-    world.query(client, list);
+    if (isLive) world.query(client, list);
+    else await finish(world.mutate(client, ...edit('b', 'first')));
     await pass();
     return client;
   }
@@ -70,27 +84,92 @@ describe('a typed mutation that is resent after an hour', () => {
     ['replaces no newer value', loseResponse, edit('a', 'mine'), edit('a', 'new'), 'a', 'new'],
     ['does not undo an undo', loseResponse, edit('a', 'mine'), edit('a', null), 'a', null],
     ['brings back no deleted record', loseResponse, create, remove('x'), 'x', undefined],
+    ['brings back no upserted record', loseResponse, upsert, remove('x'), 'x', undefined],
+    ['replaces no created record', loseResponse, create, edit('x', 'new'), 'x', 'new'],
+    ['counts no vote twice', loseResponse, vote('a'), edit('a', 'new'), 'a', 'new'],
+    [
+      'yields to a change of its field',
+      loseRequest,
+      edit('a', 'mine'),
+      edit('a', 'new'),
+      'a',
+      'new',
+    ],
     ['deletes no new record', loseResponse, remove('a'), createA, 'a', 'new'],
     ['checks each of its records', loseResponse, twoFields, remove('x'), 'x', undefined],
   ])('%s', async (_name, fault, mine, theirs, id, title) => {
     const client = await start();
+    const outbox = world.show(client, useOutbox);
     const pending = await fault(() => world.mutate(client, ...mine));
     await world.run('ann', ...theirs);
     const sent = world.network.requests.filter(isWrite).length;
     expect([await reconnectAfterAnHour(pending), await titleOf(id)]).toEqual([unknown, title]);
     expect(world.network.requests.filter(isWrite)).toHaveLength(sent);
+    await pass();
+    const { unsaved } = outbox.now.denied.find(({ key }) => key === id);
+    if (mine[1]) expect(unsaved).toEqual(mine[1].input);
   });
 
   test.each([
-    ['an update of an unchanged record', loseRequest, edit('a', 'mine'), 'b', 'a', 'mine'],
-    ['a deletion of an unchanged record', loseRequest, remove('a'), 'b', 'a', undefined],
-    ['an update that was made offline', writeOffline, edit('a', 'mine'), 'a', 'a', 'mine'],
-    ['a creation that was made offline', writeOffline, create, 'a', 'x', 'mine'],
-  ])('is applied if it is %s', async (_name, fault, mine, changed, id, title) => {
+    ['an update of an unchanged record', loseRequest, edit('a', 'mine'), vote('b'), 'a', 'mine'],
+    ['an update of an unchanged field', loseRequest, edit('a', 'mine'), vote('a'), 'a', 'mine'],
+    ['an update whose value is stored', loseResponse, edit('a', 'mine'), vote('a'), 'a', 'mine'],
+    ['a deletion of an unchanged record', loseRequest, remove('a'), vote('b'), 'a', undefined],
+    ['a creation that never arrived', loseRequest, create, vote('a'), 'x', 'mine'],
+    ['a creation that a proxy failed', failAtProxy, create, vote('a'), 'x', 'mine'],
+    ['an upsert that never arrived', loseRequest, upsert, vote('a'), 'x', 'mine'],
+    ['two fields that never arrived', loseRequest, twoFields, vote('a'), 'x', 'mine'],
+    [
+      'an update that was made offline',
+      writeOffline,
+      edit('a', 'mine'),
+      edit('a', 'new'),
+      'a',
+      'mine',
+    ],
+    ['a creation that was made offline', writeOffline, create, vote('a'), 'x', 'mine'],
+  ])('is applied if it is %s', async (_name, fault, mine, theirs, id, title) => {
     const client = await start();
     const pending = await fault(() => world.mutate(client, ...mine));
-    await world.run('ann', ...edit(changed, 'new'));
+    await world.run('ann', ...theirs);
     expect([await reconnectAfterAnHour(pending), await titleOf(id)]).toEqual(['OK', title]);
+  });
+
+  test.each([loseRequest, loseResponse])('keeps the edits of a creation: %p', async (fault) => {
+    const client = await start();
+    await fault(() => world.mutate(client, ...create));
+    const outcome = world.mutate(client, ...edit('x', 'edited'));
+    expect([await reconnectAfterAnHour({ outcome }), await titleOf('x')]).toEqual(['OK', 'edited']);
+  });
+
+  test('creates a record whose ID the client chose', async () => {
+    const client = await start();
+    const input = { projectId: 'p', due: 1, title: 'mine' };
+    const pending = await loseRequest(() => world.mutate(client, mutations.create, { input }));
+    expect(await reconnectAfterAnHour(pending)).toBe('OK');
+    expect((await world.run('ann', list)).tasks.nodes).toHaveLength(7);
+  });
+
+  test.each([
+    ['is applied if the record is older', loseRequest, vote('b'), 'OK', 'mine'],
+    ['is applied if its value is stored', loseResponse, vote('a'), 'OK', 'mine'],
+    ['replaces no newer value', loseResponse, edit('a', 'new'), unknown, 'new'],
+  ])('without a cached record %s', async (_name, fault, theirs, result, title) => {
+    const client = await start({}, false);
+    await pass(120_000);
+    const pending = await fault(() => world.mutate(client, ...edit('a', 'mine')));
+    await world.run('ann', ...theirs);
+    expect([await reconnectAfterAnHour(pending), await titleOf('a')]).toEqual([result, title]);
+  });
+
+  test('is applied if it was made after a query had failed', async () => {
+    const client = await start({}, false);
+    world.network.cut();
+    await finish(client.query({ query: gql(list) }).catch(() => undefined));
+    const outcome = world.mutate(client, ...edit('a', 'mine'));
+    await pass();
+    await world.run('ann', ...edit('a', 'new'));
+    expect([await reconnectAfterAnHour({ outcome }), await titleOf('a')]).toEqual(['OK', 'mine']);
   });
 
   test.each([loseRequest, loseResponse])('creates a @generated record once: %p', async (fault) => {
@@ -128,7 +207,11 @@ describe('a typed mutation that is resent after an hour', () => {
 
   test.each([
     ['is applied by a page that shows nothing', (text) => text, 'mine'],
-    ['fails if an earlier release stored it', (text) => text.replace('"revision"', '"x"'), null],
+    [
+      'fails if an earlier release stored it',
+      (text) => text.replaceAll(/"revision"|"replaces"/g, '"x"'),
+      null,
+    ],
   ])('after a reload %s', async (_name, rewrite, title) => {
     const [rows, tab] = [new Map(), { isClosed: false }];
     const credential = () => (tab.isClosed ? undefined : world.token);
@@ -145,10 +228,16 @@ describe('a typed mutation that is resent after an hour', () => {
 });
 
 describe.each(Object.keys(keyspaces))('%s: a set that is resent after an hour', (keyspace) => {
-  async function start() {
+  let outbox;
+
+  async function start(key = 'k') {
     world = await createWorld([keyspace]);
-    await world.put(keyspace, 'k', { by: 'nobody' });
-    const page = await world.open(world.connect(), () => useEntry(keyspace, 'k'));
+    const client = world.connect();
+    const first = await world.open(client, () => useEntry(keyspace, 'k'));
+    // The first write also reads the keyspace's settings, and would wait for them instead of being sent.
+    await finish(first.now.set({ by: 'nobody' }));
+    outbox = world.show(client, useOutbox);
+    const page = await world.open(client, () => useEntry(keyspace, key));
     return () => page.now.set({ by: 'me' });
   }
 
@@ -160,13 +249,53 @@ describe.each(Object.keys(keyspaces))('%s: a set that is resent after an hour', 
     await change();
     expect(await reconnectAfterAnHour(pending)).toBe(false);
     expect(await world.versions(keyspace, 'k')).toEqual(versions);
+    await pass();
+    expect(outbox.now.denied).toMatchObject([{ key: 'k', unsaved: { by: 'me' } }]);
   });
 
-  test('is applied if the key is unchanged', async () => {
-    expect(await reconnectAfterAnHour(await loseRequest(await start()))).toBe(true);
-    expect(await world.versions(keyspace, 'k')).toEqual([{ by: 'me' }]);
+  test('brings back no new key that was deleted', async () => {
+    const pending = await loseResponse(await start('new'));
+    await world.delete(keyspace, 'new');
+    expect(await reconnectAfterAnHour(pending)).toBe(false);
+    expect(await world.versions(keyspace, 'new')).toEqual([]);
+  });
+
+  test.each(['k', 'new'])('is applied if the key "%s" is unchanged', async (key) => {
+    expect(await reconnectAfterAnHour(await loseRequest(await start(key)))).toBe(true);
+    expect(await world.versions(keyspace, key)).toEqual([{ by: 'me' }]);
   });
 });
+
+test.each([
+  [
+    'siblings',
+    loseRequest,
+    { a: 2, b: 0 },
+    true,
+    [
+      { a: 1, b: 0 },
+      { a: 2, b: 0 },
+    ],
+  ],
+  ['siblings', loseResponse, undefined, true, [{ a: 1, b: 0 }]],
+  ['newest', loseResponse, undefined, true, [{ a: 1, b: 0 }]],
+  ['newest', loseRequest, { a: 2, b: 0 }, false, [{ a: 2, b: 0 }]],
+  ['merge', loseRequest, { a: 0, b: 2 }, true, [{ a: 1, b: 2 }]],
+  ['merge', loseResponse, undefined, false, [{ a: 1, b: 0 }]],
+])(
+  '%s: a late set after %p and the write %j',
+  async (keyspace, fault, theirs, isSaved, versions) => {
+    world = await createWorld([keyspace]);
+    const page = await world.open(world.connect(), () => useEntry(keyspace, 'k'));
+    await finish(page.now.set({ a: 0, b: 0 }));
+    const pending = await fault(() => page.now.set({ a: 1, b: 0 }));
+    if (theirs && keyspace === 'merge')
+      await world.update(keyspace, 'k', [{ set: { path: '/b', value: theirs.b } }]);
+    else if (theirs) await world.put(keyspace, 'k', theirs);
+    expect(await reconnectAfterAnHour(pending)).toBe(isSaved);
+    expect((await world.versions(keyspace, 'k')).toSorted((x, y) => x.a - y.a)).toEqual(versions);
+  },
+);
 
 test('a key that was created offline is saved after an hour', async () => {
   world = await createWorld(['newest']);

@@ -1,7 +1,7 @@
 import { isDenied } from '../access.ts';
 import { IdentityError } from '../errors.ts';
 import { andThen, type User } from '../identity/identity.ts';
-import { isTemporaryFailure } from '../outbox/resending.ts';
+import { isTemporaryFailure, keepsInput } from '../outbox/resending.ts';
 import { randomId } from '../random-id.ts';
 import { boundsOf, rebase, sameJson } from '../sync/json.ts';
 import { nextCreatedAt, Queue, type QueueDeps } from '../sync/queue.ts';
@@ -144,7 +144,7 @@ export class KeyWrites {
     if (error) {
       for (const undo of this.#authorship.get(write)?.undo ?? []) undo();
       this.#rebaseAfterFailure(write, state.pending.slice(index));
-      if (isDenied(error)) this.#reportDenied(state, write, error);
+      if (keepsInput(error)) this.#reportDenied(state, write, error);
     }
     this.#authorship.delete(write);
     this.#deps.keys.changed(state);
@@ -155,7 +155,7 @@ export class KeyWrites {
     const { keyspace, key, seen } = write;
     this.#deps.outbox.reportDenied({ keyspace, key, error, unsaved: withWrite(seen, write).value });
     // A restored write brings along the state that it was made on, which no gateway has confirmed since.
-    if (state.confirmedAt === 0) this.#deps.keys.forget([state]);
+    if (isDenied(error) && state.confirmedAt === 0) this.#deps.keys.forget([state]);
   }
 
   /** Rebases the next `set`. It was made on top of the failed write, so it must now carry that change too. */

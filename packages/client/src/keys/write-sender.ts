@@ -2,9 +2,10 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { ConflictError, hasCode, isUnauthenticated, wroteNothing } from '../errors.ts';
 import type { Outbox } from '../outbox/outbox.ts';
+import { isUnchanged } from '../outbox/resending.ts';
 import type { Queue } from '../sync/queue.ts';
-import type { EntryNode, Level } from './documents.ts';
-import { sameJson } from '../sync/json.ts';
+import type { EntryNode, EntryState, Level } from './documents.ts';
+import { isUntouched, sameJson } from '../sync/json.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyStore } from './key-store.ts';
 import type { KeyspaceRules } from './keyspace-rules.ts';
@@ -148,6 +149,7 @@ async function prepare(
   const latest = state.confirmed?.current;
   write.request = planWrite(write, latest, { ...rules, level: level ?? rules.level });
   write.revision = latest?.revision;
+  write.wasShown = undefined;
   state.frozen = { state: latest };
   keys.changed(state);
   return write.request;
@@ -182,18 +184,58 @@ async function attempt(
   write: PendingWrite,
   request: WriteRequest,
 ): Promise<WriteResponse['written']> {
+  const known = deps.keys.get(write).confirmed?.current;
+  if (known && known.revision !== write.revision && holdsValue(known, request))
+    write.wasShown = true;
   const { written } = await deps.queue.transmit(write, {
-    isSafeToRepeat: () => isUnchanged(deps, write),
+    isSafeToRepeat: () => isSafeToRepeat(deps, write, request),
     send: (context) => deps.transport.request(documentOf(request), request.variables, context),
     wroteNothing: (error) => wroteNothing(error) || isFromOlderGateway(error),
   });
   return written;
 }
 
-/** Returns whether a key has not changed since before the write's first attempt. A hidden or purged key looks new. */
-async function isUnchanged(deps: SenderDeps, write: PendingWrite): Promise<boolean> {
-  const { revision } = (await reread(deps, write)).current;
-  return !isZeroRevision(revision) && revision === (write.revision ?? write.seen.basis?.revision);
+function holdsValue({ siblings }: EntryState, { variables }: WriteRequest): boolean {
+  return siblings.some(({ value }) => sameJson(value, variables['value']));
+}
+
+/** Returns whether a late repeat would undo no later write, as far as a read of the key can tell. */
+async function isSafeToRepeat(
+  deps: SenderDeps,
+  write: PendingWrite,
+  request: WriteRequest,
+): Promise<boolean> {
+  const { edit, seen, wasShown, uncertainSince } = write;
+  const before = deps.keys.get(write).frozen?.state ?? seen.basis;
+  const { current } = await reread(deps, write);
+  if (isUnchanged(current.revision, write.revision ?? seen.basis?.revision, uncertainSince))
+    return true;
+  // A hidden or purged key looks new. A USER's increment could therefore count twice.
+  if (isZeroRevision(current.revision))
+    return (
+      !wasShown && !before?.exists && !(edit.kind === 'changes' && isIssuedToUser(current.context))
+    );
+  return (
+    request.mutation === 'put' && current.exists && sparesChanges(deps, write, request, current)
+  );
+}
+
+/** Returns whether a put would keep what has been written to its key since the first attempt. */
+async function sparesChanges(
+  deps: SenderDeps,
+  write: PendingWrite,
+  request: WriteRequest,
+  current: EntryState,
+): Promise<boolean> {
+  const { seen, wasShown } = write;
+  const before = deps.keys.get(write).frozen?.state;
+  const { merges, keepsSiblings } = await deps.rules.of(write);
+  const { context, value } = request.variables;
+  const base = before && before.context === context ? before.value : seen.value;
+  if (merges) return !wasShown && isUntouched(base, value, current.value);
+  if (!current.inConflict && holdsValue(current, request)) return true;
+  // With its original context, the put replaces no version that it has not seen.
+  return !wasShown && keepsSiblings === true;
 }
 
 /** Reads a write's key at the regional level that the application uses, or else at the default level. */

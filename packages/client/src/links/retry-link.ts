@@ -28,6 +28,9 @@ export interface RetryContext {
 
 type Result = ApolloLink.Result;
 
+/** The clients whose latest request has failed without a response from a gateway. */
+export const unansweredClients = new WeakSet();
+
 function unknownOutcomeMessage(operation: ApolloLink.Operation): string {
   const advice = isCustomMutation(operation)
     ? 'Check its effect before you send it again.'
@@ -68,6 +71,7 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
         const subscription = forward(operation).subscribe({
           next(result) {
             if (isAbandoned) return;
+            unansweredClients.delete(operation.client);
             const errors = 'errors' in result ? result.errors : undefined;
             const delayMs = errors?.length ? policy({ operation, attempt, errors }) : undefined;
             if (delayMs === undefined) observer.next(result);
@@ -80,6 +84,7 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
           error(error: unknown) {
             if (isAbandoned) return;
             const delayMs = policy({ operation, attempt, error });
+            if (delayMs !== undefined) unansweredClients.add(operation.client);
             const fail = (): void => {
               markTransportError(error);
               observer.error(error);

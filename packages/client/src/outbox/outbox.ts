@@ -3,7 +3,10 @@ import { isUnauthenticated } from '../errors.ts';
 import { isTransientWriteError, retryAfterMsOf } from '../links/retry-policy.ts';
 import { hasNetwork, onNetworkChange, scheduleRetry } from '../network.ts';
 
-/** A write that a gateway rejected with FORBIDDEN. It has been rolled back and is not retried. */
+/**
+ * A write that a gateway rejected with FORBIDDEN, or whose outcome stayed unknown until it could no longer be resent
+ * safely. `isDenied(error)` tells them apart. It has been rolled back and is not retried.
+ */
 export interface DeniedWrite {
   readonly keyspace: string;
   readonly key: string;

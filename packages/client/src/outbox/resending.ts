@@ -1,4 +1,5 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { isDenied, isZeroRevision } from '../access.ts';
 import { asError, isUnauthenticated } from '../errors.ts';
 import type { Identity } from '../identity/identity.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
@@ -6,10 +7,31 @@ import { isTransientWriteError } from '../links/retry-policy.ts';
 /** Gateways retain an idempotency key for ten minutes. */
 export const safeRetryMs = 9 * 60_000;
 
+/** How far a device's clock is assumed to be ahead of the gateways' at most. */
+const clockMarginMs = 60_000;
+
+class ExpiredKeyError extends Error {}
+
 export function expiredKeyError(): Error {
-  return new Error(
+  return new ExpiredKeyError(
     'No gateway has confirmed this write for 9 minutes. It may have been applied, so it was not retried. Check the current value before you write again.',
   );
+}
+
+/** Returns whether the outbox lists a write that failed with this error, so that the application can recover its input. */
+export function keepsInput(error: Error): boolean {
+  return isDenied(error) || error instanceof ExpiredKeyError;
+}
+
+/**
+ * Returns whether a revision shows that nothing was written since a write's first attempt. A gateway forgets a write
+ * only after all replicas have held it, so that write has either not been applied, or is still recognized.
+ */
+export function isUnchanged(revision: unknown, before: unknown, firstAttemptMs = 0): boolean {
+  if (typeof revision !== 'string' || isZeroRevision(revision)) return false;
+  if (before !== undefined) return revision === before;
+  // The first 13 digits of a revision are the time of its write.
+  return Number(revision.slice(0, 13)) < firstAttemptMs - clockMarginMs;
 }
 
 /** Returns whether a queued write should be sent again after this error. */

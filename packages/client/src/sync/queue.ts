@@ -43,7 +43,7 @@ export interface QueueDeps {
 
 /** One request for a queued write. */
 export interface Transmission<Response> {
-  /** Resolves to true if the request cannot apply twice, although gateways may have forgotten its idempotency key. */
+  /** Resolves to true if a repeat undoes no later write, although gateways may have forgotten the idempotency key. */
   isSafeToRepeat?(): Promise<boolean>;
   /** Sends the request with these additions to its context. Rejects if it failed. */
   send(context: Required<Omit<RetryContext, 'quorateSkipsRetries'>>): Promise<Response>;

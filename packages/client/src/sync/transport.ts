@@ -13,6 +13,7 @@ import { asError, isRefusal } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
 import { withExtensions, type ExtensionContext } from '../links/extension.ts';
 import { bypassingGatewayCache } from '../links/no-cache.ts';
+import { unansweredClients } from '../links/retry-link.ts';
 import { hasNetwork } from '../network.ts';
 import { livenessOf } from './live-status.ts';
 
@@ -34,10 +35,14 @@ export class Transport {
     this.#user = user;
   }
 
-  /** Whether the browser is offline, or live queries cannot reach a gateway. Many devices show only the latter. */
+  /** Whether the browser is offline, or the latest request or live queries cannot reach a gateway. */
   get seemsOffline(): boolean {
     const { error } = livenessOf(this.#client).current();
-    return !hasNetwork() || (error !== undefined && !isRefusal(error));
+    return (
+      !hasNetwork() ||
+      unansweredClients.has(this.#client) ||
+      (error !== undefined && !isRefusal(error))
+    );
   }
 
   /**

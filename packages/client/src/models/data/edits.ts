@@ -38,6 +38,11 @@ export interface RecordEdit {
   counters?: Values | undefined;
   /** The record's revision before the first attempt, if it was known. Earlier releases did not store it. */
   revision?: unknown;
+  /**
+   * The values that a late repeat may replace: those of the input's fields before the first attempt, or the edit's own
+   * once the record has shown them. Missing unless the record is known to have existed.
+   */
+  replaces?: Values | undefined;
 }
 
 type View = Values | null | undefined;
@@ -310,7 +315,7 @@ function created(model: Model, { id, input, madeAt }: RecordEdit, author: () => 
   return { ...values, __typename: model.name, id, _meta };
 }
 
-function updated(model: Model, field: Field, record: Values, edit: RecordEdit): unknown {
+export function updated(model: Model, field: Field, record: Values, edit: RecordEdit): unknown {
   const { name, type, merge, isRequired } = field;
   const [current, input] = [record[name], edit.input[name]];
   // The gateway will reject this, and the application's types do not allow a null meanwhile.

@@ -1,18 +1,17 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { parse, print } from 'graphql';
-import { isDenied } from '../../access.ts';
 import { asError, hasCode, wroteNothing } from '../../errors.ts';
 import type { Api } from '../../endpoints.ts';
 import { extensionOf, isUntrusted, lacksExtension } from '../../links/extension.ts';
 import { hasNetwork } from '../../network.ts';
-import { isTemporaryFailure } from '../../outbox/resending.ts';
+import { isTemporaryFailure, keepsInput } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
 import { Queue, withResolvers, type QueueDeps } from '../../sync/queue.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import type { Response } from '../data/response-reader.ts';
 import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import { keyspaceOf, membersOf, revisionOf, type Values } from '../schema/catalog.ts';
+import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { amendCreation, updatesOf } from './amend-creation.ts';
 import {
@@ -28,6 +27,7 @@ import {
   withUnseenRefusals,
 } from './batch-results.ts';
 import { combineUpdates } from './combine.ts';
+import { canRepeat, fieldsSetBy, noteRecord } from './late-repeats.ts';
 import { ownRequest, sendEither } from './own-request.ts';
 import {
   editsOf,
@@ -440,9 +440,11 @@ export class ModelWrites {
     const { catalog, data, transport } = models;
     const { headers, isTransaction } = mutation;
     const edits = mutation.edits.filter(({ isSettled }) => !isSettled);
-    if (mutation.uncertainSince === undefined) {
-      models.edits.pinCounters(edits);
-      for (const edit of edits) edit.revision = revisionOf(data.peek(edit.model, edit.id)?.value);
+    const isFirst = mutation.uncertainSince === undefined;
+    if (isFirst) models.edits.pinCounters(edits);
+    for (const edit of edits) {
+      const model = catalog.model(edit.model);
+      if (model) noteRecord(model, edit, data.peek(edit.model, edit.id)?.value, isFirst);
     }
     const query = withOutcomes(catalog, parse(mutation.text));
     const variables = withoutTypenames(catalog, { query, variables: mutation.variables });
@@ -512,20 +514,27 @@ export class ModelWrites {
     });
   }
 
-  /**
-   * A gateway forgets a write only after all replicas have held it. If a read shows the revision from before the first
-   * attempt, the write has therefore either not been applied, or is still recognized.
-   */
-  async #isSafeToRepeat({ edits, createdAt }: PendingMutation): Promise<boolean> {
+  async #isSafeToRepeat(mutation: PendingMutation): Promise<boolean> {
     const models = this.#models;
-    for (const { kind, model: name, id, isSettled, revision } of edits) {
+    for (const edit of mutation.edits) {
+      const { kind, model: name, id, isSettled } = edit;
       // Only the extension leaves a settled record out of the request.
       if (isSettled && models.source.hasExtension) continue;
       const model = models.catalog.model(name);
       if (!model) return false;
       const isRecognized = kind === 'create' && model.shape.isGenerated && !model.shape.derivedFrom;
-      if (isRecognized && Date.now() - createdAt < creationRetryMs) continue;
-      if (!revision || revision !== (await models.readRevision(model, id))) return false;
+      if (isRecognized) {
+        if (Date.now() - mutation.createdAt < creationRetryMs) continue;
+        return false;
+      }
+      const record = await models
+        .readRecord(model, id, fieldsSetBy(model, edit))
+        .catch((error: unknown) => {
+          // A user may be unable to read what they create. A creation replaces nothing.
+          if (kind !== 'create' || isTemporaryFailure(error, this.#deps.identity)) throw error;
+          return undefined;
+        });
+      if (!canRepeat(model, mutation, edit, record)) return false;
     }
     return true;
   }
@@ -562,7 +571,7 @@ export class ModelWrites {
     return () => response;
   }
 
-  /** Rereads the records, which may be gone or partly written, and reports a denial to the outbox. */
+  /** Rereads the records, which may be gone or partly written, and hands unsaved input to the outbox. */
   #noteRejection(edits: readonly RecordEdit[], error: Error): void {
     const { data, catalog, isActive } = this.#models;
     for (const { kind, model: name, id: key, input } of edits) {
@@ -571,7 +580,7 @@ export class ModelWrites {
       if (isActive && model) data.doubt(data.record(name, key));
       const unsaved = kind === 'delete' ? undefined : input;
       // The component that made the mutation tends to unmount with the data.
-      if (isDenied(error)) this.#deps.outbox.reportDenied({ keyspace, key, error, unsaved });
+      if (keepsInput(error)) this.#deps.outbox.reportDenied({ keyspace, key, error, unsaved });
     }
   }
 }
