@@ -484,7 +484,7 @@ describe('unusual records and indexes', () => {
       expect(new Set(queries.plans.map(({ index }) => index))).toEqual(new Set(['byLabel']));
     }));
 
-  test('a query does without an index that is building or missing', () =>
+  test('a query does without an index that is building, missing, or slowed by overflow entries', () =>
     withRunner(async ({ fill, count, store }) => {
       await fill(
         'Task',
@@ -496,6 +496,9 @@ describe('unusual records and indexes', () => {
       expect(await count(query, building)).toBe(3);
       const failure = await failureOf(count(query, { ...building, maxScannedRecords: 5 }));
       expect(failure).toMatch(/operation\)\. Index "byTitle" of Task is not available now\.$/);
+      const slow = () =>
+        Promise.reject(new StoreError('READ_TIMEOUT', 'Slow.', { field: 'index' }));
+      expect(await count(query, { store: { ...store, find: slow, count: slow } })).toBe(3);
       await store.dropIndex(admin, { keyspace: 'Task', index: 'byTitle' });
       expect(await count(query)).toBe(3);
     }));
