@@ -22,8 +22,7 @@ import { defaultLimits } from '../support/edge.ts';
 import { memoryAudit, memoryTenants, memoryTopology } from '../support/memory-records.ts';
 
 /** Follows Jest's fake timers. Background loops never run, so a minute passes quickly. */
-const clock = {
-  nowMs: () => Date.now(),
+const timers = {
   monotonicMs: () => Date.now(),
   after(delayMs, task) {
     const timer = setTimeout(task, delayMs);
@@ -67,6 +66,8 @@ function addBatchFaults(store) {
 
 /** Runs the real schema and store over in-memory replicas. Only the change feed is faked, as a single log of states. */
 export function createFakeGateway(serverCode?) {
+  /** A test sets `aheadMs` to make the client's clock differ. */
+  const clock = { ...timers, aheadMs: 0, nowMs: () => Date.now() + clock.aheadMs };
   const shared = { clock, random: systemRandom, log: silentLog, metrics: createMetrics() };
   const assembled = assembleStore({
     ...shared,
@@ -83,6 +84,7 @@ export function createFakeGateway(serverCode?) {
   const services = {
     ...shared,
     store,
+    clusterClock: clock,
     schemas: assembleSchemas(assembled),
     tracing: noTracing,
     tenants: memoryTenants(store, clock),
@@ -213,5 +215,5 @@ export function createFakeGateway(serverCode?) {
     for (const follower of [...followers]) follower();
   }
 
-  return { execute, follow, run, push, catalogs, entry, publish, log, followers, faults };
+  return { execute, follow, run, push, catalogs, entry, publish, log, followers, faults, clock };
 }

@@ -10,6 +10,18 @@ afterEach(() => world.close());
 const isWrite = ({ query }) => query.startsWith('mutation');
 const unknown = expect.stringMatching(/It may have been applied/);
 
+const clockErrors = [
+  ['right', 0],
+  ['ahead', 3_600_000],
+  ['behind', -3_600_000],
+];
+
+/** Moves the device's clock or the cluster's forward, so that neither goes back. */
+function misadjustClock(errorMs) {
+  if (errorMs > 0) jest.setSystemTime(Date.now() + errorMs);
+  world.gateway.clock.aheadMs = -errorMs;
+}
+
 /** Lets a gateway apply a write whose response is lost, and then goes offline. */
 async function loseResponse(write) {
   world.network.fate = (request) => isWrite(request) && { responseMs: 500 };
@@ -150,16 +162,19 @@ describe('a typed mutation that is resent after an hour', () => {
     expect((await world.run('ann', list)).tasks.nodes).toHaveLength(7);
   });
 
-  test.each([
-    ['is applied if the record is older', loseRequest, vote('b'), 'OK', 'mine'],
-    ['is applied if its value is stored', loseResponse, vote('a'), 'OK', 'mine'],
-    ['replaces no newer value', loseResponse, edit('a', 'new'), unknown, 'new'],
-  ])('without a cached record %s', async (_name, fault, theirs, result, title) => {
-    const client = await start({}, false);
-    await pass(120_000);
-    const pending = await fault(() => world.mutate(client, ...edit('a', 'mine')));
-    await world.run('ann', ...theirs);
-    expect([await reconnectAfterAnHour(pending), await titleOf('a')]).toEqual([result, title]);
+  describe.each(clockErrors)('without a cached record, if the clock is %s,', (_clock, errorMs) => {
+    test.each([
+      ['is applied if the record is older', loseRequest, vote('b'), 'OK', 'mine'],
+      ['is applied if its value is stored', loseResponse, vote('a'), 'OK', 'mine'],
+      ['replaces no newer value', loseResponse, edit('a', 'new'), unknown, 'new'],
+    ])('%s', async (_name, fault, theirs, result, title) => {
+      const client = await start({}, false);
+      await pass(120_000);
+      misadjustClock(errorMs);
+      const pending = await fault(() => world.mutate(client, ...edit('a', 'mine')));
+      await world.run('ann', ...theirs);
+      expect([await reconnectAfterAnHour(pending), await titleOf('a')]).toEqual([result, title]);
+    });
   });
 
   test('is applied if it was made after a query had failed', async () => {

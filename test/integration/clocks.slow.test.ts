@@ -92,6 +92,12 @@ test.each([1, -1])(
       `{ get(keyspace: "demo", key: "${key}") { entry { current { value } } } }`,
     );
     expect(read.get.entry.current.value).toBe(1);
+    const body = JSON.stringify({
+      query: '{ __typename }',
+      extensions: { quorate: { time: true } },
+    });
+    const { time } = JSON.parse((await post(edge, { body })).text).extensions.quorate;
+    expect(Math.round((time - trueNow()) / hourMs) + 0).toBe(0);
 
     const report = JSON.parse((await runAt(edge, ['status', '--json'])).out);
     expect(report.clockSkewMs / hourMs).toBeCloseTo(hours);

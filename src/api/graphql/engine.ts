@@ -275,7 +275,7 @@ function createExecution(
       const result = running instanceof Promise ? await running : running;
       const merging = mergeOutgoingSessions(context, original);
       if (merging) await merging;
-      if (context.reply && operation.models) addCatalog(context, operation.models);
+      completeReply(context, operation.models);
       const { refusal } = context.progress;
       return refusal ? toErrorResult(refusal) : result;
     } catch (error) {
@@ -366,4 +366,12 @@ function logOperation(
     },
     'request',
   );
+}
+
+/** Adds the members of the response's `extensions.quorate` that no field supplies. */
+function completeReply(context: Operation['context'], models: Operation['models']): void {
+  const { reply, preferences, clusterClock } = context;
+  if (!reply) return;
+  if (models) addCatalog(context, models);
+  if (preferences.quorate?.time) reply['time'] = Math.floor(clusterClock.nowMs());
 }

@@ -39,6 +39,8 @@ export interface Services {
   readonly audit: AuditLog;
   readonly usage: UsageReport;
   readonly clock: Clock;
+  /** Has the time by which writes are stamped. */
+  readonly clusterClock: Pick<Clock, 'nowMs'>;
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -154,6 +156,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     audit: services.audit,
     usage: services.usage,
     clock: services.clock,
+    clusterClock: services.clusterClock,
     random: services.random,
     log: services.log,
     metrics: services.metrics,

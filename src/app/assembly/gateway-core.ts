@@ -187,6 +187,7 @@ function openComponents(
       schemas,
       jobs: assembled.jobs,
       marker: marks?.marker,
+      clusterClock: assembled.deps.clock,
       ...quotas.services,
       ...{ store: access.store, changes: access.protectFeed(changes.feed), rules: access.rules },
     },

@@ -74,7 +74,7 @@ export class Api {
     );
     startCascades(assembled, { sources: () => sources });
     this.#services = {
-      ...{ ...deps, schemas, jobs, tracing: noTracing },
+      ...{ ...deps, schemas, jobs, tracing: noTracing, clusterClock: deps.clock },
       ...{
         store: guarded ? throughShorthands(guarded) : access.store,
         changes: world.options.defects.userFeed?.(feed) ?? feed,

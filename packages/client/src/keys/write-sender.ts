@@ -188,7 +188,8 @@ async function attempt(
   if (known && known.revision !== write.revision && holdsValue(known, request))
     write.wasShown = true;
   const { written } = await deps.queue.transmit(write, {
-    isSafeToRepeat: () => isSafeToRepeat(deps, write, request),
+    isSafeToRepeat: async (since) =>
+      isSafeToRepeat(deps, write, request, await deps.transport.toClusterTime(since)),
     send: (context) => deps.transport.request(documentOf(request), request.variables, context),
     wroteNothing: (error) => wroteNothing(error) || isFromOlderGateway(error),
   });
@@ -204,11 +205,12 @@ async function isSafeToRepeat(
   deps: SenderDeps,
   write: PendingWrite,
   request: WriteRequest,
+  firstAttemptMs: number | undefined,
 ): Promise<boolean> {
-  const { edit, seen, wasShown, uncertainSince } = write;
+  const { edit, seen, wasShown } = write;
   const before = deps.keys.get(write).frozen?.state ?? seen.basis;
   const { current } = await reread(deps, write);
-  if (isUnchanged(current.revision, write.revision ?? seen.basis?.revision, uncertainSince))
+  if (isUnchanged(current.revision, write.revision ?? seen.basis?.revision, firstAttemptMs))
     return true;
   // A hidden or purged key looks new. A USER's increment could therefore count twice.
   if (isZeroRevision(current.revision))

@@ -1,8 +1,7 @@
 import { Observable, type ApolloLink } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import type { FormattedExecutionResult } from 'graphql';
-import { asError } from '../errors.ts';
-import type { Transport } from '../sync/transport.ts';
+import { firstOf, type Transport } from '../sync/transport.ts';
 import type { Response } from './data/response-reader.ts';
 import type { Request } from './documents/selections.ts';
 
@@ -17,13 +16,8 @@ export function exchange(
   { query, variables, extension }: Request,
   context: object,
 ): Promise<Response> {
-  return new Promise((resolve, reject) => {
-    transport.observe(query, variables, { quorateExtension: extension, ...context }).subscribe({
-      next: (result) => resolve(result as Response),
-      error: (error: unknown) => reject(asError(error)),
-      complete: () => reject(new Error('The link completed without a response.')),
-    });
-  });
+  const results = transport.observe(query, variables, { quorateExtension: extension, ...context });
+  return firstOf(results) as Promise<Response>;
 }
 
 /** Returns whether a gateway refused a document before running it, as when a push has removed one of its fields. */

@@ -7,7 +7,7 @@ import { isTransientWriteError } from '../links/retry-policy.ts';
 /** Gateways retain an idempotency key for ten minutes. */
 export const safeRetryMs = 9 * 60_000;
 
-/** How far a device's clock is assumed to be ahead of the gateways' at most. */
+/** Covers the drift of a device's clock while a write waits, and the differences between gateways. */
 const clockMarginMs = 60_000;
 
 class ExpiredKeyError extends Error {}
@@ -26,6 +26,7 @@ export function keepsInput(error: Error): boolean {
 /**
  * Returns whether a revision shows that nothing was written since a write's first attempt. A gateway forgets a write
  * only after all replicas have held it, so that write has either not been applied, or is still recognized.
+ * `firstAttemptMs` is in cluster time.
  */
 export function isUnchanged(revision: unknown, before: unknown, firstAttemptMs = 0): boolean {
   if (typeof revision !== 'string' || isZeroRevision(revision)) return false;

@@ -43,8 +43,11 @@ export interface QueueDeps {
 
 /** One request for a queued write. */
 export interface Transmission<Response> {
-  /** Resolves to true if a repeat undoes no later write, although gateways may have forgotten the idempotency key. */
-  isSafeToRepeat?(): Promise<boolean>;
+  /**
+   * Resolves to true if a repeat undoes no later write, although gateways may have forgotten the idempotency key. It
+   * gets the time of the first attempt, by this device's clock.
+   */
+  isSafeToRepeat?(uncertainSince: number): Promise<boolean>;
   /** Sends the request with these additions to its context. Rejects if it failed. */
   send(context: Required<Omit<RetryContext, 'quorateSkipsRetries'>>): Promise<Response>;
   wroteNothing(error: unknown): boolean;
@@ -161,7 +164,7 @@ export class Queue<Write extends Queued, Result> {
     const wasUncertain = write.uncertainSince !== undefined;
     write.uncertainSince ??= Date.now();
     const safeUntilMs = write.uncertainSince + safeRetryMs;
-    if (Date.now() > safeUntilMs) await this.#checkLateRepeat(request);
+    if (Date.now() > safeUntilMs) await this.#checkLateRepeat(request, write.uncertainSince);
     if (!(await this.save(write))) {
       this.#journal.release(write);
       throw new Error('Another tab has taken over or discarded this write.');
@@ -183,8 +186,8 @@ export class Queue<Write extends Queued, Result> {
   }
 
   /** While no gateway can be asked, it throws a temporary error, so that the write keeps waiting. */
-  async #checkLateRepeat(request: Transmission<unknown>): Promise<void> {
-    const isSafe = await request.isSafeToRepeat?.().catch((error: unknown) => {
+  async #checkLateRepeat(request: Transmission<unknown>, uncertainSince: number): Promise<void> {
+    const isSafe = await request.isSafeToRepeat?.(uncertainSince).catch((error: unknown) => {
       if (isTemporaryFailure(error, this.#deps.identity)) throw error;
     });
     if (!isSafe) throw expiredKeyError();

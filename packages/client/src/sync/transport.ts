@@ -9,9 +9,10 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isMutationOperation } from '@apollo/client/utilities';
 import { deniesUser } from '../access.ts';
 import { refreshQueries } from '../cache/refresh.ts';
-import { asError, isRefusal } from '../errors.ts';
+import { asError, hasCode, isRefusal } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
-import { withExtensions, type ExtensionContext } from '../links/extension.ts';
+import { extensionOf, withExtensions, type ExtensionContext } from '../links/extension.ts';
+import { joinQuery } from '../links/join-operation.ts';
 import { bypassingGatewayCache } from '../links/no-cache.ts';
 import { unansweredClients } from '../links/retry-link.ts';
 import { hasNetwork } from '../network.ts';
@@ -49,29 +50,28 @@ export class Transport {
    * Sends a query or a mutation. Rejects with CombinedGraphQLErrors if the response has errors, and with the reason of
    * `signal` if that is aborted first.
    */
-  request<Data, Variables>(
+  async request<Data, Variables>(
     query: TypedDocumentNode<Data, Variables>,
     variables: NoInfer<Variables>,
     context: object = {},
     signal?: AbortSignal,
   ): Promise<Data> {
-    return new Promise((resolve, reject) => {
-      const subscription = this.observe(query, variables, context).subscribe({
-        next(result) {
-          const error = errorOf(result);
-          if (error) reject(error);
-          else resolve((result as { data: Data }).data);
-        },
-        error: (error: unknown) => reject(asError(error)),
-        complete: () => reject(new Error('The link completed without a response.')),
-      });
-      const abort = (): void => {
-        subscription.unsubscribe();
-        reject(signal?.reason as Error);
-      };
-      signal?.addEventListener('abort', abort);
-      subscription.add(() => signal?.removeEventListener('abort', abort));
-    });
+    const result = await firstOf(this.observe(query, variables, context), signal);
+    const error = errorOf(result);
+    if (error) throw error;
+    return (result as { data: Data }).data;
+  }
+
+  /**
+   * Converts a time of this device's clock, which may be wrong by hours, to the time by which gateways stamp writes. The
+   * result is early by the delay of the response. Returns undefined if the gateway does not reveal its time.
+   */
+  async toClusterTime(localMs: number): Promise<number | undefined> {
+    const result = await firstOf(this.observe(joinQuery, {}, { quorateExtension: { time: true } }));
+    const error = errorOf(result);
+    if (error && !hasCode(error, 'FORBIDDEN')) throw error;
+    const time = extensionOf(result)?.['time'];
+    return typeof time === 'number' ? time - (Date.now() - localMs) : undefined;
   }
 
   /** Shows the result of a write that an older gateway has answered without whole records. */
@@ -119,6 +119,26 @@ export class Transport {
     const sent = maxStalenessMs ? request : bypassingGatewayCache(request);
     return ApolloLink.execute(client.link, sent, { client });
   }
+}
+
+/** Resolves to the first response, even if that has errors. */
+export function firstOf(
+  results: Observable<ApolloLink.Result>,
+  signal?: AbortSignal,
+): Promise<ApolloLink.Result> {
+  return new Promise((resolve, reject) => {
+    const subscription = results.subscribe({
+      next: resolve,
+      error: (error: unknown) => reject(asError(error)),
+      complete: () => reject(new Error('The link completed without a response.')),
+    });
+    const abort = (): void => {
+      subscription.unsubscribe();
+      reject(signal?.reason as Error);
+    };
+    signal?.addEventListener('abort', abort);
+    subscription.add(() => signal?.removeEventListener('abort', abort));
+  });
 }
 
 /** Returns the GraphQL errors of a result, if it has any. */

@@ -12,15 +12,20 @@ const parsers = {
   pending: parsePending,
   read: parseRead,
   follow: parseFollow,
-  records(value: unknown): boolean {
-    if (typeof value !== 'boolean') throw invalidMember('records', 'a boolean');
-    return value;
-  },
+  records: booleanParser('records'),
+  time: booleanParser('time'),
   meta: parseMeta,
   catalog: parseCatalog,
   resume: parseResume,
   writes: parseWrites,
 };
+
+function booleanParser(name: string): (value: unknown) => boolean {
+  return (value) => {
+    if (typeof value !== 'boolean') throw invalidMember(name, 'a boolean');
+    return value;
+  };
+}
 
 /** The additions that a request asks for. */
 export type QuorateExtension = {

@@ -4,9 +4,14 @@ import { sameJson } from '../../sync/json.ts';
 import { updated, type RecordEdit } from '../data/edits.ts';
 import { revisionOf, type Field, type Model, type Values } from '../schema/catalog.ts';
 import { coerce, underAllNames } from '../schema/values.ts';
-import type { PendingMutation } from './pending-mutation.ts';
 
 type Known = Values | null | undefined;
+
+interface LateMutation {
+  readonly edits: readonly RecordEdit[];
+  /** In cluster time, if that is known. */
+  readonly firstAttemptMs: number | undefined;
+}
 
 export function fieldsSetBy({ shape }: Model, edit: RecordEdit): Field[] {
   const input = underAllNames(shape.fields, edit.input);
@@ -30,7 +35,7 @@ export function noteRecord(model: Model, edit: RecordEdit, record: Known, isFirs
 /** Returns whether a repeat would undo no later write, as far as the record's current state can tell. */
 export function canRepeat(
   model: Model,
-  { edits, uncertainSince }: PendingMutation,
+  { edits, firstAttemptMs }: LateMutation,
   edit: RecordEdit,
   record: Known,
 ): boolean {
@@ -43,7 +48,7 @@ export function canRepeat(
       ['create', 'upsert'].includes(other.kind);
     return !replaces && edits.some(creates);
   }
-  if (isUnchanged(revisionOf(record), edit.revision, uncertainSince)) return true;
+  if (isUnchanged(revisionOf(record), edit.revision, firstAttemptMs)) return true;
   if (kind === 'create' || kind === 'delete') return false;
   return fieldsSetBy(model, edit).every((field) => {
     const value = record[field.name];

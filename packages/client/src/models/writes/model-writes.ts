@@ -452,7 +452,8 @@ export class ModelWrites {
     let isAtomic = isTransaction || fields.length === 1;
     let hasResults = false;
     return this.queue.transmit(mutation, {
-      isSafeToRepeat: () => this.#isSafeToRepeat(mutation),
+      isSafeToRepeat: async (since) =>
+        this.#isSafeToRepeat(mutation, await transport.toClusterTime(since)),
       send: async ({ quorateOnRetry, quorateRetryUntilMs }) => {
         const startedAt = data.tick();
         // A repeated `where` no longer returns the records that have stopped matching.
@@ -514,7 +515,10 @@ export class ModelWrites {
     });
   }
 
-  async #isSafeToRepeat(mutation: PendingMutation): Promise<boolean> {
+  async #isSafeToRepeat(
+    mutation: PendingMutation,
+    firstAttemptMs: number | undefined,
+  ): Promise<boolean> {
     const models = this.#models;
     for (const edit of mutation.edits) {
       const { kind, model: name, id, isSettled } = edit;
@@ -534,7 +538,7 @@ export class ModelWrites {
           if (kind !== 'create' || isTemporaryFailure(error, this.#deps.identity)) throw error;
           return undefined;
         });
-      if (!canRepeat(model, mutation, edit, record)) return false;
+      if (!canRepeat(model, { edits: mutation.edits, firstAttemptMs }, edit, record)) return false;
     }
     return true;
   }
