@@ -46,6 +46,8 @@ export interface FaultTargets {
 
 interface Nemesis extends Omit<FaultTargets, 'rest'> {
   readonly kinds: readonly SequentialKind[];
+  /** Those that no earlier round has run. */
+  readonly untried: readonly SequentialKind[];
   readonly pace: FaultTiming;
   readonly turn: KillLock;
   readonly untilMs: number;
@@ -61,15 +63,15 @@ interface Nemesis extends Omit<FaultTargets, 'rest'> {
  * once before any repeats.
  */
 export async function injectFaults(nemesis: Nemesis, faults: Fault[]): Promise<void> {
-  const { random, pace, kinds } = nemesis;
+  const { random, pace, kinds, untried } = nemesis;
   if (kinds.length === 0) return;
   const neededMs = pace.awayMs * 2 + 500;
-  let open: SequentialKind[] = [];
+  let open = [...untried];
   for (;;) {
     await letMoveFinish(nemesis, faults);
     await rest(nemesis, pace.calmMs * (0.5 + random.next()));
     const isLate = performance.now() + neededMs > nemesis.untilMs;
-    if (nemesis.isOver() || (isLate && hasRunEveryKind(faults, kinds))) return;
+    if (nemesis.isOver() || (isLate && hasRunEveryKind(faults, untried))) return;
     if (open.length === 0) open = [...kinds];
     const [kind] = open.splice(Math.floor(random.next() * open.length), 1);
     const unlock = await inject(nemesis, faults, kind!);

@@ -48,6 +48,14 @@ interface Round {
   readonly parts: readonly Part[];
 }
 
+interface RoundPlan {
+  readonly round: number;
+  /** The kinds of fault that no earlier round has run. */
+  readonly untried: readonly FaultKind[];
+  readonly maxMs: number;
+  readonly maxOperations: number;
+}
+
 /** Limits how long a round is extended. With regions, recovery from each fault takes longer. */
 const faultsLateMs = { plain: 180_000, withRegions: 900_000 };
 const progressMs = 5_000;
@@ -55,7 +63,7 @@ const progressMs = 5_000;
 /** Runs and checks one round on new keys. */
 export async function runRound(
   context: SoakContext,
-  { round, maxMs, maxOperations }: { round: number; maxMs: number; maxOperations: number },
+  { round, untried, maxMs, maxOperations }: RoundPlan,
 ): Promise<RoundResult> {
   const { options, cluster, gateways, kinds, archive, smallDisk, moves, turn, say } = context;
   // The proxies run in this process, so gateways saw the replicas as down during the last check.
@@ -68,7 +76,7 @@ export async function runRound(
     const isFull = arena.history.operations.length >= maxOperations;
     const lateMs = performance.now() - untilMs;
     // On a slow machine, extend the round until every kind of fault has run.
-    const isTime = lateMs > 0 && (hasRunEveryKind(faults, kinds) || lateMs > maxLateMs);
+    const isTime = lateMs > 0 && (hasRunEveryKind(faults, untried) || lateMs > maxLateMs);
     return hasFailed || isFull || isTime || context.isStopped();
   };
   const arena = openArena(context, round, isOver);
@@ -90,6 +98,7 @@ export async function runRound(
   const nemesis = {
     ...{ cluster, gateways, archive, smallDisk, bank, turn, untilMs, isOver, tick, say },
     kinds: sequentialKinds.filter((kind) => kinds.includes(kind)),
+    untried: sequentialKinds.filter((kind) => untried.includes(kind)),
     random: seededRandom(arena.seed),
     pace: faultTimingFor(maxMs, kinds.length),
     whole: () => waitForRecovery(context),

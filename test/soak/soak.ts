@@ -27,6 +27,7 @@ export interface SoakHooks {
 /** Limits a round, because checking time grows faster than the history. */
 const maxRoundOperations = 60_000;
 const maxRoundMs = 10 * 60_000;
+const extraRoundMs = 60_000;
 
 /** Starts databases and gateway processes, runs clients with faults, and checks each round. */
 export async function runSoak(options: SoakOptions, hooks: SoakHooks): Promise<SoakResult> {
@@ -98,17 +99,23 @@ async function runRounds(context: SoakContext): Promise<RoundResult> {
   const { options } = context;
   let result = emptyResult;
   let leftMs = options.minutes * 60_000;
+  let untried = context.kinds;
   for (let round = 1; !context.isStopped(); round += 1) {
     const leftOperations = (options.operations ?? Infinity) - result.operations;
     // Skip a final round that would last only seconds.
     if (leftOperations <= 0 || leftMs < (round === 1 ? 0 : 10_000)) break;
     const done = await runRound(context, {
       round,
+      untried,
       maxMs: Math.min(leftMs, maxRoundMs),
       maxOperations: Math.min(leftOperations, maxRoundOperations),
     });
     leftMs -= done.seconds * 1000;
     result = addResults(result, done);
+    // A round can fill up before every fault has run. Another follows, unless this one tried nothing new.
+    const left = untried.filter((kind) => !done.faults.has(kind));
+    if (left.length > 0 && left.length < untried.length) leftMs = Math.max(leftMs, extraRoundMs);
+    untried = left;
   }
   return result;
 }
