@@ -72,10 +72,10 @@ export class GatewayProcess {
   }
 
   async start(): Promise<void> {
-    this.#program = runProgram('src/main.ts', ['serve', '--config', this.#configFile], {
-      NODE_OPTIONS: this.#preloads.join(' '),
-      QUORATE_SOAK_CLOCK: this.#clockFile,
-    });
+    const args = ['serve', '--config', this.#configFile];
+    const env = { NODE_OPTIONS: this.#preloads.join(' '), QUORATE_SOAK_CLOCK: this.#clockFile };
+    // After Ctrl-C, the checks still read the final state through the gateways.
+    this.#program = runProgram('src/main.ts', args, env, { detached: true });
     const untilMs = performance.now() + readyMs;
     while (!(await this.#isReady())) {
       if (this.#program.child.exitCode !== null || performance.now() > untilMs) {
@@ -88,7 +88,7 @@ export class GatewayProcess {
   /** Sends SIGKILL. */
   async kill(): Promise<void> {
     this.#repairs = await this.repairs();
-    this.abandon();
+    this.#program?.child.kill('SIGKILL');
     await this.#program?.ended;
     this.#output += this.#program?.output() ?? '';
   }
@@ -105,10 +105,6 @@ export class GatewayProcess {
       .then((answer) => answer.text())
       .catch(() => '');
     return addRepairs(this.#repairs, repairsIn(text));
-  }
-
-  abandon(): void {
-    this.#program?.child.kill('SIGKILL');
   }
 
   async #isReady(): Promise<boolean> {
@@ -129,15 +125,13 @@ export async function prepareGateways(
   args: { replicas: readonly LocalReplica[]; layout: Layout } & GatewayOptions,
 ): Promise<readonly GatewayProcess[]> {
   const ports = await findFreePorts(Array.from({ length: count }, () => undefined));
-  const gateways = await Promise.all(
+  return Promise.all(
     ports.map(async (port, at) => {
       const region = regionAt(args.layout, at);
       const paths = await ReplicaProxies.open(args.replicas, region);
       return new GatewayProcess(`gateway-${at + 1}`, { ...args, port, region, paths });
     }),
   );
-  process.once('exit', () => gateways.forEach((gateway) => gateway.abandon()));
-  return gateways;
 }
 
 function configOf({ port, region }: GatewayProcess, replicas: readonly LocalReplica[]): object {

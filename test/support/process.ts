@@ -16,16 +16,24 @@ export interface RunningProgram {
 
 const top = new URL('../../', import.meta.url);
 
-/** Runs a script from the repository root with the caller's environment plus `env`. */
+/**
+ * Runs a script from the repository root with the caller's environment plus `env`. A `detached` one does not receive
+ * the terminal's Ctrl-C, and exits when this process does.
+ */
 export function runProgram(
   path: string,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
+  { detached = false } = {},
 ): RunningProgram {
   const file = fileURLToPath(new URL(path, top));
-  const child = spawn(process.execPath, [file, ...args], {
+  const preloads = detached
+    ? [`--import=${new URL('exit-with-parent.ts', import.meta.url).href}`]
+    : [];
+  const child = spawn(process.execPath, [...preloads, file, ...args], {
     env: { ...withoutOurs(process.env), NODE_COMPILE_CACHE: compileCache, ...env },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: [detached ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+    detached,
   });
   return watchProgram(child, path);
 }
