@@ -2,6 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalReplica } from '../../src/app/local-cluster/cluster.ts';
 import { viewFromRegion } from '../../src/app/local-cluster/regions.ts';
 import { systemClock } from '../../src/base/runtime/clock.ts';
@@ -91,7 +92,7 @@ export function product(options: ProductOptions = {}): Contender {
 }
 
 /** Starts a gateway, which has read its configuration file when this returns. */
-function serve(
+async function serve(
   config: object,
   { workers = 1, env = {}, checkout = thisCheckout }: ProductOptions,
   { directory, profile }: StartOptions,
@@ -101,10 +102,25 @@ function serve(
   const profiling = profile ? ['--cpu-prof', `--cpu-prof-dir=${profile}`] : [];
   const command = [join(checkout, 'src/main.ts'), 'serve', '--config', file];
   if (workers > 1) command.push('--workers', String(workers));
-  return startServer([process.execPath, ...profiling, ...command], {
+  const server = await startServer([process.execPath, ...profiling, ...command], {
     ready: /ready at (http:\S+)/,
     env,
   });
+  await untilReady(server.captured);
+  return server;
+}
+
+/** Waits for `/readyz`, because a gateway starts to listen while it still migrates distant databases. */
+async function untilReady(origin: string): Promise<void> {
+  const deadlineMs = performance.now() + 60_000;
+  for (;;) {
+    const response = await fetch(`${origin}/readyz`);
+    const state = await response.text();
+    if (response.ok) return;
+    if (performance.now() > deadlineMs)
+      throw new Error(`the gateway was not ready within a minute: ${state}`);
+    await sleep(250);
+  }
 }
 
 async function scrapeReadCache(origin: string): Promise<CacheCounters> {
