@@ -10,6 +10,7 @@ import { startTestCluster } from '../support/cluster.ts';
 import { createHttpServer } from '../support/http-server.ts';
 import { startOidcProvider } from '../support/oidc-provider.ts';
 import { eventually } from '../support/store.ts';
+import { generousTimeouts } from '../support/timeouts.ts';
 import { parseExamples } from './examples/parse.ts';
 import { Runner } from './examples/runner.ts';
 
@@ -25,6 +26,8 @@ const mediaTypes = {
 export async function followProductionGuide(project: string): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const [serverCheckout, ciCheckout] = ['server', 'ci'].map((name) => checkOut(project, name));
+  const timeouts = `timeouts: ${JSON.stringify(generousTimeouts)}\n`;
+  fs.appendFileSync(join(serverCheckout, 'quorate.yaml'), timeouts);
   const cluster = cleanup.adopt(await startTestCluster({ migrated: false }), (one) => one.stop());
   const host = cleanup.adopt(await serveFiles(join(ciCheckout, 'dist')), (one) => one.close());
   const provider = await startOidcProvider({ clientId: 'todo-page', home: `${host.origin}/` });
@@ -65,8 +68,9 @@ export async function followProductionGuide(project: string): Promise<void> {
     tab.setDefaultTimeout(waitMs);
     tab.on('pageerror', (error) => problems.push(error.message));
     tab.on('response', (response) => {
-      if (response.url().startsWith(gateway) && !response.ok())
-        problems.push(`${response.status()} from ${response.url()}`);
+      if (!response.url().startsWith(gateway) || response.ok()) return;
+      const body = response.text().catch(String);
+      problems.push(body.then((text) => `${response.status()} from ${response.url()}: ${text}`));
     });
     await tab.goto(host.origin);
     return tab;
@@ -93,7 +97,7 @@ export async function followProductionGuide(project: string): Promise<void> {
   await visitor.getByText('Nothing to do yet.').waitFor();
   await ada.getByRole('button', { name: 'Sign out' }).click();
   await ada.getByText('We are live.').waitFor();
-  expect(problems).toEqual([]);
+  expect(await Promise.all(problems)).toEqual([]);
 
   // Ben's token expires, and the provider refuses to renew it.
   provider.endSessions();

@@ -179,3 +179,14 @@ test('a configured provider creates its tenant, and startup reports conflicts an
   ]);
   expect(lines.filter(({ msg }) => msg.includes('auth.jwt.maxRole'))).toHaveLength(1);
 });
+
+test('a gateway fetches the keys of a configured provider before the first token', async () => {
+  const early = mock.publish('/early', [key.jwk], '/early/keys');
+  const edge = await start({
+    identityProviders: [{ tenant: 'early', issuer: early, audience: 'app' }],
+  });
+  await eventually(async () => expect(mock.requests).toContain('/early/keys'));
+  const token = await signToken(key, { iss: early, aud: 'app', sub: 'ada' });
+  expect((await callerAt(edge, token)).tenant).toBe('early');
+  expect(mock.requests.filter((path) => path === '/early/keys')).toHaveLength(1);
+});

@@ -67,8 +67,9 @@ export function openTenancy(options: {
     random,
     log,
   });
-  const { apiKeys, anonymousTenant, jwt } = config.auth;
+  const { apiKeys, anonymousTenant, jwt, identityProviders } = config.auth;
   if (jwt) warnOfOperatorTokens(jwt, log);
+  for (const provider of identityProviders) tenants.providerTokens.prefetch(provider);
   const authenticator = createAuthenticator({
     clock,
     apiKeys,

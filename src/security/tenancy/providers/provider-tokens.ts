@@ -33,24 +33,38 @@ export class ProviderTokens {
     claims: Claims,
     provider: IdentityProvider,
   ): Promise<VerifiedSignature> {
-    const { issuer, jwksUrl, keys, secret } = provider;
-    const isDiscovered = usesDiscovery(provider);
-    const hasPublicKeys = isDiscovered || jwksUrl !== undefined || keys !== undefined;
-    const source = { jwksUrl, keys, secret, discoverFrom: isDiscovered ? issuer : undefined };
-    const id = JSON.stringify(source);
-    let verifier = this.#verifiers.get(id);
-    if (!verifier) {
-      const name = `identity provider ${issuer}`;
-      verifier = new SignatureVerifier({ ...this.#deps, ...source, staleMs, name });
-      this.#verifiers.set(id, verifier);
-    }
-    const verified = await verifier.verify(token, {
+    const { jwksUrl, keys, secret } = provider;
+    const hasPublicKeys = usesDiscovery(provider) || jwksUrl !== undefined || keys !== undefined;
+    const verified = await this.#verifierOf(provider).verify(token, {
       issuer: String(claims['iss']),
       algorithms: [...(hasPublicKeys ? publicKeyAlgorithms : []), ...(secret ? ['HS256'] : [])],
       clockToleranceSeconds,
     });
     checkClaims(verified.claims, provider);
     return verified;
+  }
+
+  /** Starts to load a provider's keys, which could otherwise take longer than the first user's request may. */
+  prefetch(provider: IdentityProvider): void {
+    this.#verifierOf(provider, { prefetches: true });
+  }
+
+  #verifierOf(provider: IdentityProvider, { prefetches = false } = {}): SignatureVerifier {
+    const { issuer, jwksUrl, keys, secret } = provider;
+    const source = {
+      jwksUrl,
+      keys,
+      secret,
+      discoverFrom: usesDiscovery(provider) ? issuer : undefined,
+    };
+    const id = JSON.stringify(source);
+    let verifier = this.#verifiers.get(id);
+    if (!verifier) {
+      const name = `identity provider ${issuer}`;
+      verifier = new SignatureVerifier({ ...this.#deps, ...source, staleMs, name, prefetches });
+      this.#verifiers.set(id, verifier);
+    }
+    return verifier;
   }
 }
 
