@@ -1,10 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { capturedLog } from '../support/captured-log.ts';
 import { startMemoryEdge, send, defaultLimits, type MemoryEdge } from '../support/edge.ts';
 import { createMemoryStore } from '../support/memory-store.ts';
 import { connectSocket, openSocket, until, type RawSocket } from '../support/socket.ts';
 
+const { log, lines } = capturedLog();
 let edge: MemoryEdge;
-beforeAll(async () => void (edge = await startMemoryEdge()));
+beforeAll(async () => void (edge = await startMemoryEdge({ log })));
 afterAll(() => edge.close());
 
 const silent = 'subscription { changes(keyspace: "demo", key: "silent") { __typename } }';
@@ -186,6 +188,9 @@ describe('protocol violations', () => {
     await expect(openSocket(elsewhere)).rejects.toThrow('404');
     await expect(openSocket(edge, { headers: { origin: 'https://evil.example' } })).rejects.toThrow(
       '403',
+    );
+    expect(lines.map(({ reason }) => reason)).toContain(
+      'origin https://evil.example is not in cors.origins',
     );
     const own = await connectSocket(edge, undefined, { headers: { origin: edge.origin } });
     await own.close();

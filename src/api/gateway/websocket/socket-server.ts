@@ -2,6 +2,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../../base/runtime/clock.ts';
+import { FailureLog } from '../../../base/runtime/failure-log.ts';
 import { Turns } from '../../../base/runtime/turns.ts';
 import { appPathOf, pathOf } from '../api-paths.ts';
 import type { SocketLimits } from '../gateway-deps.ts';
@@ -44,6 +45,8 @@ export function createSocketServer(deps: Deps): SocketServer {
   });
   const engineServer = createEngineServer(deps);
   const turns = new Turns<WebSocket>(services.clock, messagesPerTick);
+  // A browser does not show a page why its WebSocket was refused.
+  const refusals = new FailureLog(services);
   let isDraining = false;
 
   function onUpgrade(this: Server, request: IncomingMessage, stream: Duplex, head: Buffer): void {
@@ -52,7 +55,11 @@ export function createSocketServer(deps: Deps): SocketServer {
     if (!isOwnPath && this.listenerCount('upgrade') > 1) return;
     stream.on('error', () => stream.destroy());
     if (!isOwnPath) return rejectUpgrade(stream, '404 Not Found');
-    if (!canOpenSocket(request, isAllowed)) return rejectUpgrade(stream, '403 Forbidden');
+    if (!canOpenSocket(request, isAllowed)) {
+      const reason = `origin ${request.headers.origin?.slice(0, 200)} is not in cors.origins`;
+      refusals.failed({ reason }, 'refused a WebSocket');
+      return rejectUpgrade(stream, '403 Forbidden');
+    }
     if (isDraining || sockets.clients.size >= limits.socketsMax) {
       return rejectUpgrade(stream, '503 Service Unavailable');
     }
