@@ -41,8 +41,9 @@ function openReplicas() {
     add: (at, amount, hasKey = false) =>
       mint(at, 'update', { edits: [edit('increment', '/likes', amount)], hasKey }),
     retitle: (at) => mint(at, 'update', { edits: [edit('set', '/title', `${nowUs}`)] }),
-    replace() {
+    replace(beforeCreation = () => undefined) {
       mint(0, 'delete');
+      beforeCreation();
       mint(0, 'create', { value: '{"likes":0}' });
     },
   };
@@ -96,10 +97,35 @@ test.each([false, true])(
   },
 );
 
-test('no later increment is lost if the history has no subtotal for the creation', () => {
-  const { cells, add, replace } = openReplicas();
-  for (let nth = 0; nth < 50; nth += 1) add(1, 1_000);
-  replace();
-  for (let nth = 0; nth < 900; nth += 1) add(1, 1);
-  expect(likesIn(cells) % 1_000).toBe(900);
+test('however long its history, a counter has all later increments, and none that the creation saw', () => {
+  const run = fc.record({ count: fc.nat(40), hasKey: fc.boolean(), pauseUs: fc.nat(200) });
+  const runs = fc.array(run, { maxLength: 3 });
+  const property = fc.property(
+    runs,
+    runs,
+    runs,
+    fc.boolean(),
+    (seen, unseen, later, isSeenLate) => {
+      const { cells, add, pause, replace } = openReplicas();
+      /** Each kind of increment has three decimal digits of the counter. Returns how many were added. */
+      function addAll(all, amount) {
+        for (const { count, hasKey, pauseUs } of all) {
+          for (let nth = 0; nth < count; nth += 1) add(1, amount, hasKey);
+          pause(pauseUs);
+        }
+        return all.reduce((sum, { count }) => sum + count, 0);
+      }
+      addAll(seen, 1_000_000);
+      const [, shared] = cells;
+      const hear = () => (cells[0] = join(cells[0], shared));
+      const unseenCount = addAll(unseen, 1_000);
+      if (!isSeenLate) hear();
+      replace(hear);
+      const laterCount = addAll(later, 1);
+      const likes = likesIn(cells);
+      expect(likes % 1_000).toBe(laterCount);
+      expect(Math.floor(likes / 1_000)).toBeLessThanOrEqual(laterCount > 10 ? unseenCount : 0);
+    },
+  );
+  fc.assert(property, { numRuns: 60 });
 });
