@@ -85,6 +85,7 @@ export function createFakeGateway(serverCode?) {
     ...shared,
     store,
     clusterClock: clock,
+    tombstoneGraceMs: 2 * 3_600_000,
     schemas: assembleSchemas(assembled),
     tracing: noTracing,
     tenants: memoryTenants(store, clock),

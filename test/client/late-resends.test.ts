@@ -33,6 +33,12 @@ async function loseResponse(write) {
   return { outcome };
 }
 
+/** Like `loseResponse`, but no subscription reports the write either. */
+function loseResponseAndEvents(write) {
+  world.network.socketDelayMs = 1_000;
+  return loseResponse(write);
+}
+
 /** Sends a write into a network that has only just failed, so that the client cannot know that it did not arrive. */
 async function loseRequest(write) {
   world.network.isDown = true;
@@ -95,9 +101,15 @@ describe('a typed mutation that is resent after an hour', () => {
   test.each([
     ['replaces no newer value', loseResponse, edit('a', 'mine'), edit('a', 'new'), 'a', 'new'],
     ['does not undo an undo', loseResponse, edit('a', 'mine'), edit('a', null), 'a', null],
-    ['brings back no deleted record', loseResponse, create, remove('x'), 'x', undefined],
-    ['brings back no upserted record', loseResponse, upsert, remove('x'), 'x', undefined],
     ['replaces no created record', loseResponse, create, edit('x', 'new'), 'x', 'new'],
+    [
+      'yields to a change that may be an undo',
+      loseRequest,
+      edit('a', 'mine'),
+      vote('a'),
+      'a',
+      null,
+    ],
     ['counts no vote twice', loseResponse, vote('a'), edit('a', 'new'), 'a', 'new'],
     [
       'yields to a change of its field',
@@ -108,7 +120,6 @@ describe('a typed mutation that is resent after an hour', () => {
       'new',
     ],
     ['deletes no new record', loseResponse, remove('a'), createA, 'a', 'new'],
-    ['checks each of its records', loseResponse, twoFields, remove('x'), 'x', undefined],
   ])('%s', async (_name, fault, mine, theirs, id, title) => {
     const client = await start();
     const outbox = world.show(client, useOutbox);
@@ -122,15 +133,57 @@ describe('a typed mutation that is resent after an hour', () => {
     if (mine[1]) expect(unsaved).toEqual(mine[1].input);
   });
 
+  const createMany = [mutations.createMany, { inputs: [create[1].input] }];
+
+  test.each([
+    ['an update', edit('a', 'mine'), edit('a', null), 'a', null],
+    ['a creation', create, remove('x'), 'x', undefined],
+    ['an upsert', upsert, remove('x'), 'x', undefined],
+    ['two fields', twoFields, remove('x'), 'x', undefined],
+    ['a batch', createMany, remove('x'), 'x', undefined],
+  ])('does not repeat %s that was undone unseen', async (_name, mine, theirs, id, title) => {
+    const client = await start();
+    const outbox = world.show(client, useOutbox);
+    const pending = await loseResponseAndEvents(() => world.mutate(client, ...mine));
+    expect(await titleOf(id)).toBe('mine');
+    // A write after this long removes the idempotency record.
+    await pass(20 * 60_000);
+    await world.run('ann', ...theirs);
+    await reconnectAfterAnHour(pending);
+    await pass();
+    expect(await titleOf(id)).toBe(title);
+    expect(outbox.now.denied.find(({ key }) => key === id)).toMatchObject({
+      unsaved: { title: 'mine' },
+      error: { message: unknown },
+    });
+  });
+
+  test('creates nothing after the tombstone of a deletion may have been purged', async () => {
+    const client = await start();
+    const pending = await loseRequest(() => world.mutate(client, ...create));
+    jest.setSystemTime(Date.now() + 3_600_000);
+    expect([await reconnectAfterAnHour(pending), await titleOf('x')]).toEqual([unknown, undefined]);
+  });
+
+  test('replaces no newer value after the clock was set back', async () => {
+    const client = await start();
+    const { outcome } = await loseResponse(() => world.mutate(client, ...edit('a', 'mine')));
+    await world.run('ann', ...edit('a', 'new'));
+    await pass(20 * 60_000);
+    jest.setSystemTime(Date.now() - 18 * 60_000);
+    world.gateway.clock.aheadMs = 18 * 60_000;
+    world.network.isDown = false;
+    expect([await finish(outcome), await titleOf('a')]).toEqual([unknown, 'new']);
+  });
+
   test.each([
     ['an update of an unchanged record', loseRequest, edit('a', 'mine'), vote('b'), 'a', 'mine'],
-    ['an update of an unchanged field', loseRequest, edit('a', 'mine'), vote('a'), 'a', 'mine'],
     ['an update whose value is stored', loseResponse, edit('a', 'mine'), vote('a'), 'a', 'mine'],
     ['a deletion of an unchanged record', loseRequest, remove('a'), vote('b'), 'a', undefined],
     ['a creation that never arrived', loseRequest, create, vote('a'), 'x', 'mine'],
     ['a creation that a proxy failed', failAtProxy, create, vote('a'), 'x', 'mine'],
     ['an upsert that never arrived', loseRequest, upsert, vote('a'), 'x', 'mine'],
-    ['two fields that never arrived', loseRequest, twoFields, vote('a'), 'x', 'mine'],
+    ['two fields that never arrived', loseRequest, twoFields, vote('b'), 'x', 'mine'],
     [
       'an update that was made offline',
       writeOffline,
@@ -224,7 +277,7 @@ describe('a typed mutation that is resent after an hour', () => {
     ['is applied by a page that shows nothing', (text) => text, 'mine'],
     [
       'fails if an earlier release stored it',
-      (text) => text.replaceAll(/"revision"|"replaces"/g, '"x"'),
+      (text) => text.replaceAll(/"revision"/g, '"x"'),
       null,
     ],
   ])('after a reload %s', async (_name, rewrite, title) => {
@@ -270,6 +323,7 @@ describe.each(Object.keys(keyspaces))('%s: a set that is resent after an hour', 
 
   test('brings back no new key that was deleted', async () => {
     const pending = await loseResponse(await start('new'));
+    await pass(20 * 60_000);
     await world.delete(keyspace, 'new');
     expect(await reconnectAfterAnHour(pending)).toBe(false);
     expect(await world.versions(keyspace, 'new')).toEqual([]);
@@ -282,20 +336,11 @@ describe.each(Object.keys(keyspaces))('%s: a set that is resent after an hour', 
 });
 
 test.each([
-  [
-    'siblings',
-    loseRequest,
-    { a: 2, b: 0 },
-    true,
-    [
-      { a: 1, b: 0 },
-      { a: 2, b: 0 },
-    ],
-  ],
+  ['siblings', loseRequest, { a: 2, b: 0 }, false, [{ a: 2, b: 0 }]],
   ['siblings', loseResponse, undefined, true, [{ a: 1, b: 0 }]],
   ['newest', loseResponse, undefined, true, [{ a: 1, b: 0 }]],
   ['newest', loseRequest, { a: 2, b: 0 }, false, [{ a: 2, b: 0 }]],
-  ['merge', loseRequest, { a: 0, b: 2 }, true, [{ a: 1, b: 2 }]],
+  ['merge', loseRequest, { a: 0, b: 2 }, false, [{ a: 0, b: 2 }]],
   ['merge', loseResponse, undefined, false, [{ a: 1, b: 0 }]],
 ])(
   '%s: a late set after %p and the write %j',

@@ -41,6 +41,7 @@ export function resolveCall(
     responseSize: context.responseSize,
     footprint: context.reservation.footprint,
     ...(side === 'read' && cachePolicyOf(preferences)),
+    ...(side === 'write' && { unusedKeys: preferences.quorate?.unused }),
   };
 }
 

@@ -370,8 +370,9 @@ function logOperation(
 
 /** Adds the members of the response's `extensions.quorate` that no field supplies. */
 function completeReply(context: Operation['context'], models: Operation['models']): void {
-  const { reply, preferences, clusterClock } = context;
+  const { reply, preferences, clusterClock, tombstoneGraceMs } = context;
   if (!reply) return;
   if (models) addCatalog(context, models);
-  if (preferences.quorate?.time) reply['time'] = Math.floor(clusterClock.nowMs());
+  if (preferences.quorate?.time)
+    Object.assign(reply, { time: Math.floor(clusterClock.nowMs()), tombstoneGraceMs });
 }

@@ -41,6 +41,8 @@ export interface Services {
   readonly clock: Clock;
   /** Has the time by which writes are stamped. */
   readonly clusterClock: Pick<Clock, 'nowMs'>;
+  /** How long a deleted key keeps its tombstone at least. */
+  readonly tombstoneGraceMs: number;
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -157,6 +159,7 @@ export function createRequestContext(services: Services, request: RequestOptions
     usage: services.usage,
     clock: services.clock,
     clusterClock: services.clusterClock,
+    tombstoneGraceMs: services.tombstoneGraceMs,
     random: services.random,
     log: services.log,
     metrics: services.metrics,

@@ -188,6 +188,7 @@ function openComponents(
       jobs: assembled.jobs,
       marker: marks?.marker,
       clusterClock: assembled.deps.clock,
+      tombstoneGraceMs: config.repair.tombstones.graceMinutes * 60_000,
       ...quotas.services,
       ...{ store: access.store, changes: access.protectFeed(changes.feed), rules: access.rules },
     },

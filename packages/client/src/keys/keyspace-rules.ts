@@ -7,7 +7,6 @@ import type { Transport } from '../sync/transport.ts';
 /** The keyspace settings that determine how a hook writes. */
 export interface WriteRules {
   readonly merges: boolean;
-  readonly keepsSiblings?: boolean;
   readonly isStrict: boolean;
   /**
    * The default write level. Only a write's receipt reveals it, because a header can make it differ from the read
@@ -92,7 +91,6 @@ export class KeyspaceRules {
     if (!mayBeLinearizable) this.#writeLevels.delete(entryKey.keyspace);
     return {
       merges: conflicts === 'MERGE',
-      keepsSiblings: conflicts === 'SIBLINGS',
       isStrict: strictContext,
       level: mayBeLinearizable ? 'LINEARIZABLE' : undefined,
     };

@@ -63,8 +63,6 @@ export interface PendingWrite extends Queued {
   request?: WriteRequest | undefined;
   /** The key's revision when the request was fixed, if it was known. Earlier releases did not store it. */
   revision?: string | undefined;
-  /** Set once the key has shown the request's value while the outcome was unknown. */
-  wasShown?: true | undefined;
 }
 
 export function viewOf(basis: EntryState | undefined): View {

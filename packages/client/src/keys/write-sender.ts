@@ -1,11 +1,12 @@
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { ConflictError, hasCode, isUnauthenticated, wroteNothing } from '../errors.ts';
+import { isKeyUsed, lacksExtension } from '../links/extension.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { isUnchanged } from '../outbox/resending.ts';
+import { expiredKeyError, isUnchanged, type LateRepeat } from '../outbox/resending.ts';
 import type { Queue } from '../sync/queue.ts';
-import type { EntryNode, EntryState, Level } from './documents.ts';
-import { isUntouched, sameJson } from '../sync/json.ts';
+import type { EntryNode, Level } from './documents.ts';
+import { sameJson } from '../sync/json.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyStore } from './key-store.ts';
 import type { KeyspaceRules } from './keyspace-rules.ts';
@@ -66,6 +67,8 @@ function levelAfterRejection(
   error: unknown,
   round: number,
 ): Level | undefined {
+  // Only a late repeat needs the extension.
+  if (isKeyUsed(error) || lacksExtension(error)) throw expiredKeyError();
   if (isContextRejected(error)) throw conflictOf(write);
   const isConflict = hasCode(error, 'CONFLICT');
   // A write that may have been applied must not get a new request.
@@ -149,7 +152,6 @@ async function prepare(
   const latest = state.confirmed?.current;
   write.request = planWrite(write, latest, { ...rules, level: level ?? rules.level });
   write.revision = latest?.revision;
-  write.wasShown = undefined;
   state.frozen = { state: latest };
   keys.changed(state);
   return write.request;
@@ -184,60 +186,36 @@ async function attempt(
   write: PendingWrite,
   request: WriteRequest,
 ): Promise<WriteResponse['written']> {
-  const known = deps.keys.get(write).confirmed?.current;
-  if (known && known.revision !== write.revision && holdsValue(known, request))
-    write.wasShown = true;
   const { written } = await deps.queue.transmit(write, {
-    isSafeToRepeat: async (since) =>
-      isSafeToRepeat(deps, write, request, await deps.transport.toClusterTime(since)),
-    send: (context) => deps.transport.request(documentOf(request), request.variables, context),
+    planLateRepeat: (since) => planLateRepeat(deps, write, request, since),
+    send: (context, quorateExtension) =>
+      deps.transport.request(documentOf(request), request.variables, {
+        ...context,
+        quorateExtension,
+      }),
     wroteNothing: (error) => wroteNothing(error) || isFromOlderGateway(error),
   });
   return written;
 }
 
-function holdsValue({ siblings }: EntryState, { variables }: WriteRequest): boolean {
-  return siblings.some(({ value }) => sameJson(value, variables['value']));
-}
-
-/** Returns whether a late repeat would undo no later write, as far as a read of the key can tell. */
-async function isSafeToRepeat(
+/** A late repeat is safe if nothing has written the key, or if it would change nothing. */
+async function planLateRepeat(
   deps: SenderDeps,
   write: PendingWrite,
-  request: WriteRequest,
-  firstAttemptMs: number | undefined,
-): Promise<boolean> {
-  const { edit, seen, wasShown } = write;
-  const before = deps.keys.get(write).frozen?.state ?? seen.basis;
-  const { current } = await reread(deps, write);
-  if (isUnchanged(current.revision, write.revision ?? seen.basis?.revision, firstAttemptMs))
-    return true;
-  // A hidden or purged key looks new. A USER's increment could therefore count twice.
-  if (isZeroRevision(current.revision))
-    return (
-      !wasShown && !before?.exists && !(edit.kind === 'changes' && isIssuedToUser(current.context))
-    );
-  return (
-    request.mutation === 'put' && current.exists && sparesChanges(deps, write, request, current)
-  );
-}
-
-/** Returns whether a put would keep what has been written to its key since the first attempt. */
-async function sparesChanges(
-  deps: SenderDeps,
-  write: PendingWrite,
-  request: WriteRequest,
-  current: EntryState,
-): Promise<boolean> {
-  const { seen, wasShown } = write;
-  const before = deps.keys.get(write).frozen?.state;
-  const { merges, keepsSiblings } = await deps.rules.of(write);
-  const { context, value } = request.variables;
-  const base = before && before.context === context ? before.value : seen.value;
-  if (merges) return !wasShown && isUntouched(base, value, current.value);
-  if (!current.inConflict && holdsValue(current, request)) return true;
-  // With its original context, the put replaces no version that it has not seen.
-  return !wasShown && keepsSiblings === true;
+  { mutation, variables }: WriteRequest,
+  uncertainSince: number,
+): Promise<LateRepeat | undefined> {
+  const first = await deps.transport.dateAttempt(uncertainSince);
+  const before = deps.keys.get(write).frozen?.state ?? write.seen.basis;
+  const { revision, exists, inConflict, value } = (await reread(deps, write)).current;
+  if (isUnchanged(revision, write.revision ?? write.seen.basis?.revision, first))
+    return { unused: [] };
+  // A key also looks new if a rule hides it or its deletion.
+  if (isZeroRevision(revision))
+    return first.hasTombstones && !before?.exists ? { unused: [write.key] } : undefined;
+  const isStored =
+    mutation === 'put' && exists && !inConflict && sameJson(value, variables['value']);
+  return isStored && !(await deps.rules.of(write)).merges ? { unused: [] } : undefined;
 }
 
 /** Reads a write's key at the regional level that the application uses, or else at the default level. */

@@ -32,14 +32,15 @@ export function withExtensions(http: object | undefined) {
  * token in a list, which older gateways refuse before they run anything.
  */
 export function needsExtension(operation: ApolloLink.Operation): boolean {
-  const { writes, resume } = extensionOf(operation) ?? {};
+  const { writes, unused, resume } = extensionOf(operation) ?? {};
   const { quorateHasExtension } = operation.getContext() as ExtensionContext;
-  return Boolean(writes ?? (resume && quorateHasExtension));
+  return Boolean(writes ?? unused ?? (resume && quorateHasExtension));
 }
 
 /** These take a response, its errors, or CombinedGraphQLErrors. */
 export const lacksExtension = refusal('BAD_USER_INPUT', /^extensions\.session$/);
 export const refusesExtension = refusal('BAD_USER_INPUT', /^extensions\./);
+export const isKeyUsed = refusal('CONFLICT', /^unused$/);
 export const isUntrusted = refusal('FORBIDDEN', /^query$/);
 
 function refusal(code: string, field: RegExp): (failure: unknown) => boolean {

@@ -2,13 +2,27 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isDenied, isZeroRevision } from '../access.ts';
 import { asError, isUnauthenticated } from '../errors.ts';
 import type { Identity } from '../identity/identity.ts';
+import { isKeyUsed } from '../links/extension.ts';
 import { isTransientWriteError } from '../links/retry-policy.ts';
 
 /** Gateways retain an idempotency key for ten minutes. */
 export const safeRetryMs = 9 * 60_000;
 
 /** Covers the drift of a device's clock while a write waits, and the differences between gateways. */
-const clockMarginMs = 60_000;
+export const clockMarginMs = 60_000;
+
+/** The first attempt of a write, as a gateway dates it. */
+export interface FirstAttempt {
+  /** In cluster time, or 0 if the gateway does not reveal that. */
+  readonly atMs: number;
+  /** True if every deletion since then still has its tombstone, by which a gateway knows that a key was used. */
+  readonly hasTombstones: boolean;
+}
+
+/** Allows a late repeat. A gateway must refuse it if one of the `unused` keys has been written. */
+export interface LateRepeat {
+  readonly unused: readonly string[];
+}
 
 class ExpiredKeyError extends Error {}
 
@@ -20,19 +34,18 @@ export function expiredKeyError(): Error {
 
 /** Returns whether the outbox lists a write that failed with this error, so that the application can recover its input. */
 export function keepsInput(error: Error): boolean {
-  return isDenied(error) || error instanceof ExpiredKeyError;
+  return isDenied(error) || isKeyUsed(error) || error instanceof ExpiredKeyError;
 }
 
 /**
  * Returns whether a revision shows that nothing was written since a write's first attempt. A gateway forgets a write
  * only after all replicas have held it, so that write has either not been applied, or is still recognized.
- * `firstAttemptMs` is in cluster time.
  */
-export function isUnchanged(revision: unknown, before: unknown, firstAttemptMs = 0): boolean {
+export function isUnchanged(revision: unknown, before: unknown, first: FirstAttempt): boolean {
   if (typeof revision !== 'string' || isZeroRevision(revision)) return false;
   if (before !== undefined) return revision === before;
   // The first 13 digits of a revision are the time of its write.
-  return Number(revision.slice(0, 13)) < firstAttemptMs - clockMarginMs;
+  return Number(revision.slice(0, 13)) < first.atMs - clockMarginMs;
 }
 
 /** Returns whether a queued write should be sent again after this error. */

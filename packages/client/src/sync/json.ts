@@ -97,15 +97,6 @@ export function rebase(
   return mine === undefined ? theirs : mine;
 }
 
-/** Returns whether `theirs` still has the value from `base` wherever `mine` has changed it. A list counts as one value. */
-export function isUntouched(base: unknown, mine: unknown, theirs: unknown): boolean {
-  if (sameJson(base, theirs) || sameJson(base, mine)) return true;
-  if (!isObject(base) || !isObject(mine) || !isObject(theirs)) return false;
-  return Object.keys({ ...base, ...mine }).every((name) =>
-    isUntouched(memberOf(base, name), memberOf(mine, name), memberOf(theirs, name)),
-  );
-}
-
 function rebaseMembers(
   [base, mine, theirs]: readonly [unknown, unknown, Members],
   onClash: Parameters<typeof rebase>[3],

@@ -1,10 +1,17 @@
 import { asError, IdentityError } from '../errors.ts';
 import type { Identity, User } from '../identity/identity.ts';
+import type { Extension } from '../links/extension.ts';
 import type { RetryContext } from '../links/retry-link.ts';
 import { Journal, type JournalFormat } from '../outbox/journal.ts';
 import type { OutboxStorage } from '../outbox/outbox-storage.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { expiredKeyError, isTemporaryFailure, safeRetryMs } from '../outbox/resending.ts';
+import {
+  clockMarginMs,
+  expiredKeyError,
+  isTemporaryFailure,
+  safeRetryMs,
+  type LateRepeat,
+} from '../outbox/resending.ts';
 
 /** The members that every queued write has. They are part of both outbox formats. */
 export interface Queued {
@@ -44,12 +51,15 @@ export interface QueueDeps {
 /** One request for a queued write. */
 export interface Transmission<Response> {
   /**
-   * Resolves to true if a repeat undoes no later write, although gateways may have forgotten the idempotency key. It
-   * gets the time of the first attempt, by this device's clock.
+   * Resolves to undefined if a repeat could undo a later write, now that gateways may have forgotten the idempotency
+   * key. It gets the time of the first attempt, by this device's clock.
    */
-  isSafeToRepeat?(uncertainSince: number): Promise<boolean>;
-  /** Sends the request with these additions to its context. Rejects if it failed. */
-  send(context: Required<Omit<RetryContext, 'quorateSkipsRetries'>>): Promise<Response>;
+  planLateRepeat?(uncertainSince: number): Promise<LateRepeat | undefined>;
+  /** Sends the request with these additions to its context and its extension. Rejects if it failed. */
+  send(
+    context: Required<Omit<RetryContext, 'quorateSkipsRetries'>>,
+    extension: Extension | undefined,
+  ): Promise<Response>;
   wroteNothing(error: unknown): boolean;
   /** Called when it is certain again that no attempt has been applied. */
   onUnapplied?(): void;
@@ -62,6 +72,8 @@ interface Ticket<Write, Result> {
   readonly resolve: (result: Result | Promise<Result>) => void;
   readonly reject: (error: Error) => void;
   isStarted: boolean;
+  /** `uncertainSince` by the page's monotonic clock. */
+  monotonicSince?: number | undefined;
   /** Set while the write waits for its turn or its user. */
   wake?: (() => void) | undefined;
 }
@@ -162,19 +174,23 @@ export class Queue<Write extends Queued, Result> {
   /** Sends a request, and keeps the stored write's `uncertainSince` true at every moment. */
   async transmit<Response>(write: Write, request: Transmission<Response>): Promise<Response> {
     const wasUncertain = write.uncertainSince !== undefined;
-    write.uncertainSince ??= Date.now();
-    const safeUntilMs = write.uncertainSince + safeRetryMs;
-    if (Date.now() > safeUntilMs) await this.#checkLateRepeat(request, write.uncertainSince);
+    const since = (write.uncertainSince = this.#dateFirstAttempt(write));
+    const safeUntilMs = since + safeRetryMs;
+    const extension =
+      Date.now() > safeUntilMs ? await this.#checkLateRepeat(request, since) : undefined;
     if (!(await this.save(write))) {
       this.#journal.release(write);
       throw new Error('Another tab has taken over or discarded this write.');
     }
     const errors: unknown[] = [];
     try {
-      return await request.send({
-        quorateOnRetry: (error: unknown) => errors.push(error),
-        quorateRetryUntilMs: safeUntilMs,
-      });
+      return await request.send(
+        {
+          quorateOnRetry: (error: unknown) => errors.push(error),
+          quorateRetryUntilMs: safeUntilMs,
+        },
+        extension,
+      );
     } catch (error) {
       if (!wasUncertain && [...errors, error].every((one) => request.wroteNothing(one))) {
         write.uncertainSince = undefined;
@@ -185,12 +201,37 @@ export class Queue<Write extends Queued, Result> {
     }
   }
 
-  /** While no gateway can be asked, it throws a temporary error, so that the write keeps waiting. */
-  async #checkLateRepeat(request: Transmission<unknown>, uncertainSince: number): Promise<void> {
-    const isSafe = await request.isSafeToRepeat?.(uncertainSince).catch((error: unknown) => {
+  /**
+   * Returns `uncertainSince` for an attempt that starts now. It goes by whichever clock has advanced more, because the
+   * monotonic one stops while a device sleeps, and the other can be set back.
+   */
+  #dateFirstAttempt(write: Write): number {
+    const [nowMs, monotonicMs] = [Date.now(), performance.now()];
+    const { uncertainSince = nowMs } = write;
+    const ticket = this.#ticketOf(write);
+    const started = write.uncertainSince === undefined ? undefined : ticket?.monotonicSince;
+    const waitedMs = Math.max(
+      nowMs - uncertainSince,
+      Math.floor(monotonicMs - (started ?? monotonicMs)),
+    );
+    if (ticket) ticket.monotonicSince = monotonicMs - waitedMs;
+    // The clock was set back while no page was open, so the write may have waited for any length of time.
+    return started === undefined && uncertainSince > nowMs + clockMarginMs ? 0 : nowMs - waitedMs;
+  }
+
+  /**
+   * Returns the extension that a late repeat needs, if any. While no gateway can be asked, it throws a temporary error,
+   * so that the write keeps waiting.
+   */
+  async #checkLateRepeat(
+    request: Transmission<unknown>,
+    uncertainSince: number,
+  ): Promise<Extension | undefined> {
+    const repeat = await request.planLateRepeat?.(uncertainSince).catch((error: unknown) => {
       if (isTemporaryFailure(error, this.#deps.identity)) throw error;
     });
-    if (!isSafe) throw expiredKeyError();
+    if (!repeat) throw expiredKeyError();
+    return repeat.unused.length > 0 ? { unused: repeat.unused } : undefined;
   }
 
   #ticketOf(write: Write): Ticket<Write, Result> | undefined {

@@ -16,6 +16,7 @@ import { joinQuery } from '../links/join-operation.ts';
 import { bypassingGatewayCache } from '../links/no-cache.ts';
 import { unansweredClients } from '../links/retry-link.ts';
 import { hasNetwork } from '../network.ts';
+import { clockMarginMs, type FirstAttempt } from '../outbox/resending.ts';
 import { livenessOf } from './live-status.ts';
 
 type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
@@ -64,14 +65,18 @@ export class Transport {
 
   /**
    * Converts a time of this device's clock, which may be wrong by hours, to the time by which gateways stamp writes. The
-   * result is early by the delay of the response. Returns undefined if the gateway does not reveal its time.
+   * result is early by the delay of the response.
    */
-  async toClusterTime(localMs: number): Promise<number | undefined> {
+  async dateAttempt(localMs: number): Promise<FirstAttempt> {
     const result = await firstOf(this.observe(joinQuery, {}, { quorateExtension: { time: true } }));
     const error = errorOf(result);
     if (error && !hasCode(error, 'FORBIDDEN')) throw error;
-    const time = extensionOf(result)?.['time'];
-    return typeof time === 'number' ? time - (Date.now() - localMs) : undefined;
+    const { time, tombstoneGraceMs = 0 } = extensionOf(result) ?? {};
+    const ageMs = Date.now() - localMs;
+    return {
+      atMs: typeof time === 'number' ? time - ageMs : 0,
+      hasTombstones: ageMs + clockMarginMs < Number(tombstoneGraceMs),
+    };
   }
 
   /** Shows the result of a write that an older gateway has answered without whole records. */

@@ -3,7 +3,7 @@ import { badInput } from '../../../base/errors.ts';
 import { withExtension } from '../execution/plain-result.ts';
 import { parseFollow, parseRead } from '../parts/part.ts';
 import { invalidMember } from './invalid-member.ts';
-import { parseCatalog, parseMeta, parseResume } from './members.ts';
+import { parseCatalog, parseMeta, parseResume, parseUnused } from './members.ts';
 import { parsePending } from './pending.ts';
 import { parseWrites } from './writes.ts';
 
@@ -18,6 +18,7 @@ const parsers = {
   catalog: parseCatalog,
   resume: parseResume,
   writes: parseWrites,
+  unused: parseUnused,
 };
 
 function booleanParser(name: string): (value: unknown) => boolean {

@@ -30,3 +30,9 @@ export function parseResume(value: unknown): { after: string | undefined } {
   if (after === undefined || typeof after === 'string') return { after };
   throw invalidMember('resume', 'an object with an optional cursor "after"');
 }
+
+export function parseUnused(value: unknown): ReadonlySet<string> {
+  if (!Array.isArray(value) || !value.every((key) => typeof key === 'string'))
+    throw invalidMember('unused', 'a list of keys');
+  return new Set(value);
+}

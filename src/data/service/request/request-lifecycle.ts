@@ -65,7 +65,7 @@ export class RequestLifecycle {
   }
 
   async start(call: Call, name: string, start: RequestStart): Promise<RequestScope> {
-    const { caller, options, checkReferences, onWriteId } = call;
+    const { caller, options, checkReferences, onWriteId, unusedKeys } = call;
     const { path, keys = [], isLookup, finishesIntents } = start;
     const { directory, timeouts, coordinator } = this.#deps;
     if (call.isAbandoned?.()) throw abandonedError();
@@ -103,6 +103,7 @@ export class RequestLifecycle {
       caller,
       checkReferences,
       onWriteId,
+      unusedKeys,
       keyspace,
       resolved,
       session,

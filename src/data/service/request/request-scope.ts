@@ -26,7 +26,10 @@ import type { KeyReadFlags, WriteFlags } from '../request-flags.ts';
 import type { Call, Entry, BatchItemResult } from '../store.ts';
 
 /** The state of a request once its keyspace, level and session are resolved. */
-export interface RequestScope extends Pick<Call, 'caller' | 'checkReferences' | 'onWriteId'> {
+export interface RequestScope extends Pick<
+  Call,
+  'caller' | 'checkReferences' | 'onWriteId' | 'unusedKeys'
+> {
   readonly keyspace: Keyspace;
   readonly resolved: ResolvedLevel;
   readonly session: Session;

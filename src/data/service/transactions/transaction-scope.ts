@@ -50,6 +50,7 @@ export async function startTransactionScope(
     ...started,
     checkReferences: call.checkReferences,
     onWriteId: call.onWriteId,
+    unusedKeys: call.unusedKeys,
     keyspace,
     resolved: resolveLevel(keyspace, options, { path, times, region: deps.coordinator.region }),
   });

@@ -47,6 +47,7 @@ import {
   triesFixedFields,
   type Route,
 } from './route.ts';
+import { checkUnused } from './unused-keys.ts';
 import {
   globalMajority,
   isGlobal,
@@ -250,6 +251,8 @@ async function store(
   states: PriorStates,
 ): Promise<AppliedWrite> {
   throwIfRefused(write.references);
+  const used = checkUnused(write, states.found);
+  if (used) throw used;
   if (write.checkStored) await confirmStored(deps, write, states);
   const { current, majorityCell, found, nowMs } = states;
   const { key, keyspace } = write;

@@ -58,6 +58,7 @@ import { findEarlierCreation } from './generated-ids.ts';
 import { firstOutcome, lateRetryError, wasReplacedLongAgo } from './idempotency.ts';
 import type { PreparedWrite, VerifiedExpectation } from './prepared-write.ts';
 import { isProtectedPut } from './route.ts';
+import { checkUnused } from './unused-keys.ts';
 import { resultOf } from '../../../base/runtime/pauses.ts';
 import type { Steps } from '../../../base/runtime/time-slices.ts';
 
@@ -219,6 +220,7 @@ function checkLists({ write, change: { value }, before }: Encounter): void {
 /** Returns what stops a write that the rules allow. */
 function findObstacle(encounter: Encounter): Step | undefined {
   return (
+    checkUsedKey(encounter) ??
     checkProtectedPut(encounter) ??
     checkContext(encounter) ??
     checkReferences(encounter) ??
@@ -226,6 +228,11 @@ function findObstacle(encounter: Encounter): Step | undefined {
     checkVersions(encounter) ??
     checkChildren(encounter)
   );
+}
+
+function checkUsedKey({ write, before }: Encounter): Refusal | undefined {
+  const error = checkUnused(write, before.cell);
+  return error && { kind: 'refuse', error, isFinal: true };
 }
 
 function checkReferences({ write: { references, guard }, before }: Encounter): Refusal | undefined {

@@ -75,6 +75,8 @@ export interface PreparedWrite {
   readonly replacesCurrent: boolean;
   readonly guard: WriteGuard | undefined;
   readonly checkStored?: WriteOptions['checkStored'];
+  /** See `Call.unusedKeys`. */
+  readonly needsUnusedKey?: boolean | undefined;
   /** Set for a conditional write, which is always LINEARIZABLE. */
   readonly expect?: VerifiedExpectation | undefined;
   /** See `CompareAndSetArguments.keepChildren`. */
@@ -209,6 +211,7 @@ export function prepareWrite(
     replacesCurrent: readsFirst,
     guard: args.guard,
     checkStored: args.checkStored,
+    needsUnusedKey: scope.unusedKeys?.has(key),
     record: prepareRecord(scope, args, edits, upsert),
     protection,
     checkLists: plainCheck,

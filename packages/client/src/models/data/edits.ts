@@ -38,11 +38,6 @@ export interface RecordEdit {
   counters?: Values | undefined;
   /** The record's revision before the first attempt, if it was known. Earlier releases did not store it. */
   revision?: unknown;
-  /**
-   * The values that a late repeat may replace: those of the input's fields before the first attempt, or the edit's own
-   * once the record has shown them. Missing unless the record is known to have existed.
-   */
-  replaces?: Values | undefined;
 }
 
 type View = Values | null | undefined;

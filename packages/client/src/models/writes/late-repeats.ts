@@ -1,69 +1,76 @@
-/** Decides whether an edit can be repeated after gateways may have forgotten its idempotency key. */
-import { isUnchanged } from '../../outbox/resending.ts';
+/** Decides whether a mutation can be repeated after gateways may have forgotten its idempotency key. */
+import type { Identity } from '../../identity/identity.ts';
+import { isTemporaryFailure, isUnchanged, type LateRepeat } from '../../outbox/resending.ts';
 import { sameJson } from '../../sync/json.ts';
 import { updated, type RecordEdit } from '../data/edits.ts';
 import { revisionOf, type Field, type Model, type Values } from '../schema/catalog.ts';
 import { coerce, underAllNames } from '../schema/values.ts';
+import type { UserModels } from '../user-models.ts';
+import type { PendingMutation } from './pending-mutation.ts';
 
-type Known = Values | null | undefined;
+/** A gateway recognizes the creation of a `@generated` ID for this long. */
+const creationRetryMs = 30 * 86_400_000;
 
-interface LateMutation {
-  readonly edits: readonly RecordEdit[];
-  /** In cluster time, if that is known. */
-  readonly firstAttemptMs: number | undefined;
+/**
+ * A late repeat is safe if nothing has written its records, or if it would change nothing. That a field has its earlier
+ * value is not enough, because someone may have undone the first attempt.
+ */
+export async function planLateRepeat(
+  models: UserModels,
+  identity: Identity,
+  { edits, createdAt }: PendingMutation,
+  uncertainSince: number,
+): Promise<LateRepeat | undefined> {
+  const first = await models.transport.dateAttempt(uncertainSince);
+  const unused: string[] = [];
+  for (const edit of edits) {
+    const { kind, id, isSettled } = edit;
+    // Only the extension leaves a settled record out of the request.
+    if (isSettled && models.source.hasExtension) continue;
+    const model = models.catalog.model(edit.model);
+    if (!model) return undefined;
+    if (kind === 'create' && model.shape.isGenerated && !model.shape.derivedFrom) {
+      if (Date.now() - createdAt < creationRetryMs) continue;
+      return undefined;
+    }
+    const record = await models
+      .readRecord(model, id, fieldsSetBy(model, edit))
+      .catch((error: unknown) => {
+        // A user may be unable to read what they create.
+        if (kind !== 'create' || isTemporaryFailure(error, identity)) throw error;
+        return undefined;
+      });
+    if (record) {
+      if (isUnchanged(revisionOf(record), edit.revision, first)) continue;
+      if (!changesNothing(model, edit, record)) return undefined;
+    } else if (first.hasTombstones && edits.some((other) => createsRecordOf(other, edit)))
+      // A read does not show deletions, so the gateway has to check.
+      unused.push(id);
+    else return undefined;
+  }
+  return { unused };
 }
 
-export function fieldsSetBy({ shape }: Model, edit: RecordEdit): Field[] {
+function createsRecordOf({ kind, model, id }: RecordEdit, edit: RecordEdit): boolean {
+  return model === edit.model && id === edit.id && (kind === 'create' || kind === 'upsert');
+}
+
+function fieldsSetBy({ shape }: Model, edit: RecordEdit): Field[] {
   const input = underAllNames(shape.fields, edit.input);
   return shape.fields.filter(({ name }) => Object.hasOwn(input, name));
 }
 
-/** Notes what the client knows about an edit's record before an attempt. */
-export function noteRecord(model: Model, edit: RecordEdit, record: Known, isFirst: boolean): void {
-  const fields = fieldsSetBy(model, edit);
-  if (isFirst) {
-    edit.revision = revisionOf(record);
-    edit.replaces = undefined;
-  }
-  if (!record) return;
-  const isShown = (field: Field) =>
-    edit.kind === 'create' || hasWantedValue(model, edit, field, record);
-  if (isFirst || fields.every(isShown))
-    edit.replaces = Object.fromEntries(fields.map(({ name }) => [name, record[name]]));
-}
-
-/** Returns whether a repeat would undo no later write, as far as the record's current state can tell. */
-export function canRepeat(
-  model: Model,
-  { edits, firstAttemptMs }: LateMutation,
-  edit: RecordEdit,
-  record: Known,
-): boolean {
-  const { kind, replaces } = edit;
-  if (!record) {
-    // A read does not show deletions, so only a record that the client has seen is known to be deleted.
-    const creates = (other: RecordEdit) =>
-      other.model === edit.model &&
-      other.id === edit.id &&
-      ['create', 'upsert'].includes(other.kind);
-    return !replaces && edits.some(creates);
-  }
-  if (isUnchanged(revisionOf(record), edit.revision, firstAttemptMs)) return true;
-  if (kind === 'create' || kind === 'delete') return false;
+function changesNothing(model: Model, edit: RecordEdit, record: Values): boolean {
+  if (edit.kind === 'create' || edit.kind === 'delete') return false;
+  const input = underAllNames(model.shape.fields, edit.input);
   return fieldsSetBy(model, edit).every((field) => {
     const value = record[field.name];
     // Null may stand for a hidden value.
     if (field.merge === 'counter' || value === undefined || (field.isPrivate && value === null))
       return false;
-    return sameJson(value, replaces?.[field.name]) || hasWantedValue(model, edit, field, record);
+    return sameJson(
+      field.merge ? value : coerce(model, field.type, value),
+      updated(model, field, record, { ...edit, input }),
+    );
   });
-}
-
-function hasWantedValue(model: Model, edit: RecordEdit, field: Field, record: Values): boolean {
-  const value = record[field.name];
-  const input = underAllNames(model.shape.fields, edit.input);
-  return sameJson(
-    field.merge ? value : coerce(model, field.type, value),
-    updated(model, field, record, { ...edit, input }),
-  );
 }

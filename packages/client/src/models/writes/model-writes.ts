@@ -11,7 +11,7 @@ import type { RecordEdit } from '../data/edits.ts';
 import type { Response } from '../data/response-reader.ts';
 import type { Request } from '../documents/selections.ts';
 import { errorsOf, exchange, isDocumentRefused } from '../exchange.ts';
-import { keyspaceOf, membersOf, type Values } from '../schema/catalog.ts';
+import { keyspaceOf, membersOf, revisionOf, type Values } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import { amendCreation, updatesOf } from './amend-creation.ts';
 import {
@@ -27,7 +27,7 @@ import {
   withUnseenRefusals,
 } from './batch-results.ts';
 import { combineUpdates } from './combine.ts';
-import { canRepeat, fieldsSetBy, noteRecord } from './late-repeats.ts';
+import { planLateRepeat } from './late-repeats.ts';
 import { ownRequest, sendEither } from './own-request.ts';
 import {
   editsOf,
@@ -100,8 +100,6 @@ interface Callers {
 
 /** Bounds the stored form of a mutation, which holds all of its parts. */
 const maxParts = 100;
-/** For this long, gateways recognize a repeated creation with a `@generated` ID, even after the record's deletion. */
-const creationRetryMs = 30 * 86_400_000;
 
 /** Adapts the queue to typed mutations. They are shown immediately, and sent in the order of `SendOrder`. */
 export class ModelWrites {
@@ -441,10 +439,9 @@ export class ModelWrites {
     const { headers, isTransaction } = mutation;
     const edits = mutation.edits.filter(({ isSettled }) => !isSettled);
     const isFirst = mutation.uncertainSince === undefined;
-    if (isFirst) models.edits.pinCounters(edits);
-    for (const edit of edits) {
-      const model = catalog.model(edit.model);
-      if (model) noteRecord(model, edit, data.peek(edit.model, edit.id)?.value, isFirst);
+    if (isFirst) {
+      models.edits.pinCounters(edits);
+      for (const edit of edits) edit.revision = revisionOf(data.peek(edit.model, edit.id)?.value);
     }
     const query = withOutcomes(catalog, parse(mutation.text));
     const variables = withoutTypenames(catalog, { query, variables: mutation.variables });
@@ -452,9 +449,8 @@ export class ModelWrites {
     let isAtomic = isTransaction || fields.length === 1;
     let hasResults = false;
     return this.queue.transmit(mutation, {
-      isSafeToRepeat: async (since) =>
-        this.#isSafeToRepeat(mutation, await transport.toClusterTime(since)),
-      send: async ({ quorateOnRetry, quorateRetryUntilMs }) => {
+      planLateRepeat: (since) => planLateRepeat(models, this.#deps.identity, mutation, since),
+      send: async ({ quorateOnRetry, quorateRetryUntilMs }, late) => {
         const startedAt = data.tick();
         // A repeated `where` no longer returns the records that have stopped matching.
         let lacksResults = false;
@@ -477,7 +473,8 @@ export class ModelWrites {
           hasExtension: models.source.hasExtension === true,
         };
         const response = await sendEither(forms, (form) => {
-          const request = withoutSettled(form, mutation.edits);
+          let request = withoutSettled(form, mutation.edits);
+          if (late) request = { ...request, extension: { ...request.extension, ...late } };
           return exchange(transport, otherApi ? request : models.extend(request), context);
         });
         const cause = isUntrusted(response) ? this.#amendedAfter.get(mutation) : undefined;
@@ -513,34 +510,6 @@ export class ModelWrites {
         for (const edit of edits) edit.counters = undefined;
       },
     });
-  }
-
-  async #isSafeToRepeat(
-    mutation: PendingMutation,
-    firstAttemptMs: number | undefined,
-  ): Promise<boolean> {
-    const models = this.#models;
-    for (const edit of mutation.edits) {
-      const { kind, model: name, id, isSettled } = edit;
-      // Only the extension leaves a settled record out of the request.
-      if (isSettled && models.source.hasExtension) continue;
-      const model = models.catalog.model(name);
-      if (!model) return false;
-      const isRecognized = kind === 'create' && model.shape.isGenerated && !model.shape.derivedFrom;
-      if (isRecognized) {
-        if (Date.now() - mutation.createdAt < creationRetryMs) continue;
-        return false;
-      }
-      const record = await models
-        .readRecord(model, id, fieldsSetBy(model, edit))
-        .catch((error: unknown) => {
-          // A user may be unable to read what they create. A creation replaces nothing.
-          if (kind !== 'create' || isTemporaryFailure(error, this.#deps.identity)) throw error;
-          return undefined;
-        });
-      if (!canRepeat(model, { edits: mutation.edits, firstAttemptMs }, edit, record)) return false;
-    }
-    return true;
   }
 
   /** The outbox reports refused records too, because the caller may be gone or may only wait for a rejection. */

@@ -1,0 +1,20 @@
+import { StoreError } from '../../../base/errors.ts';
+import { visibleVersions, type Cell } from '../../../replication/causality/cell.ts';
+import type { PreparedWrite } from './prepared-write.ts';
+
+/**
+ * Refuses a late retry of a creation if its key has been written, because the first attempt may have been applied and
+ * deleted since. A cell is undefined if it was not read. Call this after the access rules have allowed the write.
+ */
+export function checkUnused(write: PreparedWrite, cell: Cell | undefined): StoreError | undefined {
+  const { needsUnusedKey, record, keyspace, key } = write;
+  // Such a write follows the creation in the same mutation.
+  if (!needsUnusedKey || record?.action === 'update' || record?.action === 'delete')
+    return undefined;
+  if (cell && visibleVersions(cell).length === 0) return undefined;
+  return new StoreError(
+    'CONFLICT',
+    'This write was resent after more than 9 minutes, and its key has been used. It may have been applied, so it was not repeated. Check the current value before you write again.',
+    { keyspace: keyspace.name, key: key.ref.key, field: 'unused' },
+  );
+}
