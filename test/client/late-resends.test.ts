@@ -110,6 +110,7 @@ describe('a typed mutation that is resent after an hour', () => {
       'a',
       null,
     ],
+    ['is not applied again', loseResponse, edit('a', 'mine'), vote('b'), 'a', 'mine'],
     ['counts no vote twice', loseResponse, vote('a'), edit('a', 'new'), 'a', 'new'],
     [
       'yields to a change of its field',
@@ -178,7 +179,6 @@ describe('a typed mutation that is resent after an hour', () => {
 
   test.each([
     ['an update of an unchanged record', loseRequest, edit('a', 'mine'), vote('b'), 'a', 'mine'],
-    ['an update whose value is stored', loseResponse, edit('a', 'mine'), vote('a'), 'a', 'mine'],
     ['a deletion of an unchanged record', loseRequest, remove('a'), vote('b'), 'a', undefined],
     ['a creation that never arrived', loseRequest, create, vote('a'), 'x', 'mine'],
     ['a creation that a proxy failed', failAtProxy, create, vote('a'), 'x', 'mine'],
@@ -218,7 +218,7 @@ describe('a typed mutation that is resent after an hour', () => {
   describe.each(clockErrors)('without a cached record, if the clock is %s,', (_clock, errorMs) => {
     test.each([
       ['is applied if the record is older', loseRequest, vote('b'), 'OK', 'mine'],
-      ['is applied if its value is stored', loseResponse, vote('a'), 'OK', 'mine'],
+      ['is not applied again', loseResponse, vote('a'), unknown, 'mine'],
       ['replaces no newer value', loseResponse, edit('a', 'new'), unknown, 'new'],
     ])('%s', async (_name, fault, theirs, result, title) => {
       const client = await start({}, false);
@@ -337,8 +337,8 @@ describe.each(Object.keys(keyspaces))('%s: a set that is resent after an hour', 
 
 test.each([
   ['siblings', loseRequest, { a: 2, b: 0 }, false, [{ a: 2, b: 0 }]],
-  ['siblings', loseResponse, undefined, true, [{ a: 1, b: 0 }]],
-  ['newest', loseResponse, undefined, true, [{ a: 1, b: 0 }]],
+  ['siblings', loseResponse, undefined, false, [{ a: 1, b: 0 }]],
+  ['newest', loseResponse, undefined, false, [{ a: 1, b: 0 }]],
   ['newest', loseRequest, { a: 2, b: 0 }, false, [{ a: 2, b: 0 }]],
   ['merge', loseRequest, { a: 0, b: 2 }, false, [{ a: 0, b: 2 }]],
   ['merge', loseResponse, undefined, false, [{ a: 1, b: 0 }]],

@@ -106,8 +106,8 @@ export interface Call extends OperationScope {
   readonly checkReferences?: CheckReferences | undefined;
   /** Called with each write ID that the request's versions can have, before any replica gets them. */
   readonly onWriteId?: ((writeId: string) => void) | undefined;
-  /** The keys that the request may create only if they have no version, not even a tombstone. See `checkUnused`. */
-  readonly unusedKeys?: ReadonlySet<string> | undefined;
+  /** By keyspace, the keys that the request may create only if they have no version. See `checkUnused`. */
+  readonly unusedKeys?: ReadonlyMap<string, ReadonlySet<string>> | undefined;
 }
 
 export interface JoinOptions {

@@ -198,24 +198,25 @@ async function attempt(
   return written;
 }
 
-/** A late repeat is safe if nothing has written the key, or if it would change nothing. */
+/** A late repeat is safe only if nothing has written the key since the first attempt. */
 async function planLateRepeat(
   deps: SenderDeps,
   write: PendingWrite,
   { mutation, variables }: WriteRequest,
   uncertainSince: number,
 ): Promise<LateRepeat | undefined> {
+  const { keyspace, key, seen } = write;
   const first = await deps.transport.dateAttempt(uncertainSince);
-  const before = deps.keys.get(write).frozen?.state ?? write.seen.basis;
-  const { revision, exists, inConflict, value } = (await reread(deps, write)).current;
-  if (isUnchanged(revision, write.revision ?? write.seen.basis?.revision, first))
-    return { unused: [] };
-  // A key also looks new if a rule hides it or its deletion.
-  if (isZeroRevision(revision))
-    return first.hasTombstones && !before?.exists ? { unused: [write.key] } : undefined;
-  const isStored =
-    mutation === 'put' && exists && !inConflict && sameJson(value, variables['value']);
-  return isStored && !(await deps.rules.of(write)).merges ? { unused: [] } : undefined;
+  const before = deps.keys.get(write).frozen?.state ?? seen.basis;
+  const { revision } = (await reread(deps, write)).current;
+  if (isUnchanged(revision, write.revision ?? seen.basis?.revision, first)) return {};
+  const deletes =
+    mutation === 'delete' || (mutation === 'compareAndSet' && variables['value'] === undefined);
+  const creates = !before?.exists && !deletes;
+  // A key also looks new if a rule hides it or its deletion, so the gateway has to check.
+  return creates && isZeroRevision(revision) && first.hasTombstones
+    ? { unused: { [keyspace]: [key] } }
+    : undefined;
 }
 
 /** Reads a write's key at the regional level that the application uses, or else at the default level. */

@@ -27,8 +27,7 @@ import { ModelSource } from './live/model-source.ts';
 import { pathToRecord, type Site } from './live/parts.ts';
 import {
   membersOf,
-  type Field,
-  type FieldType,
+  revisionOf,
   type Model,
   type ModelCatalog,
   type Values,
@@ -206,30 +205,21 @@ export class UserModels implements PolicySource {
   }
 
   /**
-   * Reads a record's revision and, where possible, these fields. It prefers one of the application's queries, because
-   * only those can be trusted documents.
+   * Reads a record's revision, which is undefined if the record is absent or hidden. It prefers one of the application's
+   * queries, because only those can be trusted documents.
    */
-  async readRecord(
-    model: Model,
-    id: string,
-    fields: readonly Field[],
-  ): Promise<Values | undefined> {
+  async readRevision(model: Model, id: string): Promise<unknown> {
     const record = this.data.record(model.name, id);
     if (!this.siteOf(record)) {
-      const isLeaf = (type: FieldType): boolean =>
-        type.kind === 'list' ? isLeaf(type.item) : type.kind !== 'object';
-      const names = fields.flatMap(({ name, type, isPrivate }) =>
-        isLeaf(type) && !isPrivate ? name : [],
-      );
       const query = parse(
-        `query QuorateRevision($id: ID!) { record: ${model.names.one}(id: $id) { ${names.join(' ')} _meta { revision } } }`,
+        `query QuorateRevision($id: ID!) { record: ${model.names.one}(id: $id) { _meta { revision } } }`,
       );
       const { record: value } = membersOf(await this.transport.request(query, { id }));
-      return value ? membersOf(value) : undefined;
+      return revisionOf(membersOf(value));
     }
     const since = this.data.tick();
     await this.#engine.rereads.verify([record], since);
-    return (record.verifiedAt >= since && record.value) || undefined;
+    return record.verifiedAt >= since ? revisionOf(record.value) : undefined;
   }
 
   /** Returns the levels at which the application reads a list, or a model by name. */

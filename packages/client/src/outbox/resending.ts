@@ -21,7 +21,8 @@ export interface FirstAttempt {
 
 /** Allows a late repeat. A gateway must refuse it if one of the `unused` keys has been written. */
 export interface LateRepeat {
-  readonly unused: readonly string[];
+  /** By keyspace. */
+  readonly unused?: Readonly<Record<string, readonly string[]>>;
 }
 
 class ExpiredKeyError extends Error {}

@@ -231,7 +231,7 @@ export class Queue<Write extends Queued, Result> {
       if (isTemporaryFailure(error, this.#deps.identity)) throw error;
     });
     if (!repeat) throw expiredKeyError();
-    return repeat.unused.length > 0 ? { unused: repeat.unused } : undefined;
+    return repeat.unused && { unused: repeat.unused };
   }
 
   #ticketOf(write: Write): Ticket<Write, Result> | undefined {

@@ -31,8 +31,13 @@ export function parseResume(value: unknown): { after: string | undefined } {
   throw invalidMember('resume', 'an object with an optional cursor "after"');
 }
 
-export function parseUnused(value: unknown): ReadonlySet<string> {
-  if (!Array.isArray(value) || !value.every((key) => typeof key === 'string'))
-    throw invalidMember('unused', 'a list of keys');
-  return new Set(value);
+export function parseUnused(value: unknown): ReadonlyMap<string, ReadonlySet<string>> {
+  const invalid = () => invalidMember('unused', 'an object with a list of keys for each keyspace');
+  if (!isMembers(value)) throw invalid();
+  return new Map(
+    Object.entries(value).map(([keyspace, keys]) => {
+      if (!Array.isArray(keys) || !keys.every((key) => typeof key === 'string')) throw invalid();
+      return [keyspace, new Set(keys)];
+    }),
+  );
 }

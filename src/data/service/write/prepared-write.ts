@@ -75,7 +75,7 @@ export interface PreparedWrite {
   readonly replacesCurrent: boolean;
   readonly guard: WriteGuard | undefined;
   readonly checkStored?: WriteOptions['checkStored'];
-  /** See `Call.unusedKeys`. */
+  /** See `Call.unusedKeys`. Never set for a deletion, whose refusal could reveal a key to a user who may not create it. */
   readonly needsUnusedKey?: boolean | undefined;
   /** Set for a conditional write, which is always LINEARIZABLE. */
   readonly expect?: VerifiedExpectation | undefined;
@@ -211,7 +211,7 @@ export function prepareWrite(
     replacesCurrent: readsFirst,
     guard: args.guard,
     checkStored: args.checkStored,
-    needsUnusedKey: scope.unusedKeys?.has(key),
+    needsUnusedKey: !isDeletion && scope.unusedKeys?.get(keyspace.name)?.has(key),
     record: prepareRecord(scope, args, edits, upsert),
     protection,
     checkLists: plainCheck,

@@ -1,4 +1,4 @@
-import { StoreError } from '../../../base/errors.ts';
+import { badInput, StoreError } from '../../../base/errors.ts';
 import { visibleVersions, type Cell } from '../../../replication/causality/cell.ts';
 import type { PreparedWrite } from './prepared-write.ts';
 
@@ -8,10 +8,14 @@ import type { PreparedWrite } from './prepared-write.ts';
  */
 export function checkUnused(write: PreparedWrite, cell: Cell | undefined): StoreError | undefined {
   const { needsUnusedKey, record, keyspace, key } = write;
-  // Such a write follows the creation in the same mutation.
-  if (!needsUnusedKey || record?.action === 'update' || record?.action === 'delete')
-    return undefined;
-  if (cell && visibleVersions(cell).length === 0) return undefined;
+  // An update may follow the creation in the same mutation.
+  if (!needsUnusedKey || record?.action === 'update') return undefined;
+  if (!cell)
+    return badInput(
+      'A write to a key in "quorate.unused" needs an idempotencyKey.',
+      'idempotencyKey',
+    );
+  if (visibleVersions(cell).length === 0) return undefined;
   return new StoreError(
     'CONFLICT',
     'This write was resent after more than 9 minutes, and its key has been used. It may have been applied, so it was not repeated. Check the current value before you write again.',

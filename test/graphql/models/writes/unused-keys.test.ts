@@ -30,7 +30,7 @@ describe.each([
         `mutation { createNote(input: ${input('deleted')}) { id } deleteNote(id: "deleted") { id } }`,
       );
       async function send(id, as) {
-        const preferences = { quorate: parseExtension({ unused: [id] }) };
+        const preferences = { quorate: parseExtension({ unused: { Note: [id] } }) };
         const { errors } = await run(creations[name](id), { as, preferences });
         return errors ? `${errors[0].extensions.code} ${errors[0].extensions.field}` : 'OK';
       }
@@ -78,7 +78,7 @@ test.each(['MERGE', 'SIBLINGS', 'LAST_WRITE_WINS'])(
         await run(
           'mutation { createNote(input: { id: "deleted" }) { id } deleteNote(id: "deleted") { id } }',
         );
-        const preferences = { quorate: parseExtension({ unused: ['deleted', 'new'] }) };
+        const preferences = { quorate: parseExtension({ unused: { Note: ['deleted', 'new'] } }) };
         const codes = [];
         for (const id of ['deleted', 'new']) {
           const put = `put(keyspace: "Note", key: "${id}", value: {}, consistency: ONE, ${key(id)})`;
@@ -90,6 +90,29 @@ test.each(['MERGE', 'SIBLINGS', 'LAST_WRITE_WINS'])(
     ),
 );
 
-test('"unused" must be a list of keys', () => {
-  expect(() => parseExtension({ unused: [1] })).toThrow('a list of keys');
+test.each([
+  ['a deletion', 'Note', `delete(keyspace: "Note", key: "a", ${key('a')}) { writeId }`, undefined],
+  [
+    'another keyspace',
+    'Other',
+    `upsertNote(id: "a", input: { owner: "ann" }, ${key('a')}) { id }`,
+    undefined,
+  ],
+  [
+    'a write without a key',
+    'Note',
+    'put(keyspace: "Note", key: "a", value: { owner: "ann" }) { writeId }',
+    'BAD_USER_INPUT',
+  ],
+])('"unused" reports no CONFLICT for %s', (_, keyspace, field, code) =>
+  withModels('type Note @model { id: ID! owner: ID! }', async ({ run }) => {
+    await run(`mutation { createNote(input: ${input('a')}) { id } }`);
+    const preferences = { quorate: parseExtension({ unused: { [keyspace]: ['a'] } }) };
+    const { errors } = await run(`mutation { ${field} }`, { preferences });
+    expect(errors?.[0].extensions.code).toBe(code);
+  }),
+);
+
+test('"unused" must have lists of keys', () => {
+  expect(() => parseExtension({ unused: { Note: [1] } })).toThrow('a list of keys');
 });

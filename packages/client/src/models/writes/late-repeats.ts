@@ -1,10 +1,8 @@
 /** Decides whether a mutation can be repeated after gateways may have forgotten its idempotency key. */
 import type { Identity } from '../../identity/identity.ts';
 import { isTemporaryFailure, isUnchanged, type LateRepeat } from '../../outbox/resending.ts';
-import { sameJson } from '../../sync/json.ts';
-import { updated, type RecordEdit } from '../data/edits.ts';
-import { revisionOf, type Field, type Model, type Values } from '../schema/catalog.ts';
-import { coerce, underAllNames } from '../schema/values.ts';
+import type { RecordEdit } from '../data/edits.ts';
+import { keyspaceOf } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import type { PendingMutation } from './pending-mutation.ts';
 
@@ -12,8 +10,8 @@ import type { PendingMutation } from './pending-mutation.ts';
 const creationRetryMs = 30 * 86_400_000;
 
 /**
- * A late repeat is safe if nothing has written its records, or if it would change nothing. That a field has its earlier
- * value is not enough, because someone may have undone the first attempt.
+ * A late repeat is safe only if nothing has written its records since the first attempt. Their values do not show that,
+ * because someone may have undone the attempt.
  */
 export async function planLateRepeat(
   models: UserModels,
@@ -22,55 +20,32 @@ export async function planLateRepeat(
   uncertainSince: number,
 ): Promise<LateRepeat | undefined> {
   const first = await models.transport.dateAttempt(uncertainSince);
-  const unused: string[] = [];
-  for (const edit of edits) {
-    const { kind, id, isSettled } = edit;
-    // Only the extension leaves a settled record out of the request.
-    if (isSettled && models.source.hasExtension) continue;
+  const unused = new Map<string, string[]>();
+  // Only the extension leaves a settled record out of the request.
+  for (const edit of edits.filter(({ isSettled }) => !isSettled || !models.source.hasExtension)) {
+    const { kind, id } = edit;
     const model = models.catalog.model(edit.model);
     if (!model) return undefined;
     if (kind === 'create' && model.shape.isGenerated && !model.shape.derivedFrom) {
       if (Date.now() - createdAt < creationRetryMs) continue;
       return undefined;
     }
-    const record = await models
-      .readRecord(model, id, fieldsSetBy(model, edit))
-      .catch((error: unknown) => {
-        // A user may be unable to read what they create.
-        if (kind !== 'create' || isTemporaryFailure(error, identity)) throw error;
-        return undefined;
-      });
-    if (record) {
-      if (isUnchanged(revisionOf(record), edit.revision, first)) continue;
-      if (!changesNothing(model, edit, record)) return undefined;
-    } else if (first.hasTombstones && edits.some((other) => createsRecordOf(other, edit)))
-      // A read does not show deletions, so the gateway has to check.
-      unused.push(id);
-    else return undefined;
+    const revision = await models.readRevision(model, id).catch((error: unknown) => {
+      // A user may be unable to read what they create.
+      if (kind !== 'create' || isTemporaryFailure(error, identity)) throw error;
+    });
+    if (isUnchanged(revision, edit.revision, first)) continue;
+    if (revision !== undefined || !first.hasTombstones || !startsWithCreation(edits, edit))
+      return undefined;
+    // A read does not show deletions, so the gateway has to check.
+    const keyspace = keyspaceOf(model);
+    unused.set(keyspace, [...(unused.get(keyspace) ?? []), id]);
   }
-  return { unused };
+  return unused.size > 0 ? { unused: Object.fromEntries(unused) } : {};
 }
 
-function createsRecordOf({ kind, model, id }: RecordEdit, edit: RecordEdit): boolean {
-  return model === edit.model && id === edit.id && (kind === 'create' || kind === 'upsert');
-}
-
-function fieldsSetBy({ shape }: Model, edit: RecordEdit): Field[] {
-  const input = underAllNames(shape.fields, edit.input);
-  return shape.fields.filter(({ name }) => Object.hasOwn(input, name));
-}
-
-function changesNothing(model: Model, edit: RecordEdit, record: Values): boolean {
-  if (edit.kind === 'create' || edit.kind === 'delete') return false;
-  const input = underAllNames(model.shape.fields, edit.input);
-  return fieldsSetBy(model, edit).every((field) => {
-    const value = record[field.name];
-    // Null may stand for a hidden value.
-    if (field.merge === 'counter' || value === undefined || (field.isPrivate && value === null))
-      return false;
-    return sameJson(
-      field.merge ? value : coerce(model, field.type, value),
-      updated(model, field, record, { ...edit, input }),
-    );
-  });
+/** Returns whether the first of the mutation's edits of this record can create it. */
+function startsWithCreation(edits: readonly RecordEdit[], { model, id }: RecordEdit): boolean {
+  const kind = edits.find((edit) => edit.model === model && edit.id === id)?.kind;
+  return kind === 'create' || kind === 'upsert';
 }
