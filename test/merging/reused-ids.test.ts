@@ -129,3 +129,11 @@ test('however long its history, a counter has all later increments, and none tha
   );
   fc.assert(property, { numRuns: 60 });
 });
+
+test('no later increment is lost if the history has no subtotal for the creation', () => {
+  const { cells, add, replace } = openReplicas();
+  for (let nth = 0; nth < 50; nth += 1) add(1, 1_000);
+  replace();
+  for (let nth = 0; nth < 900; nth += 1) add(1, 1);
+  expect(likesIn(cells) % 1_000).toBe(900);
+});
