@@ -278,6 +278,8 @@ browserTest(
     );
     const { secret } = (created.data as never as { createApiKey: { secret: string } }).createApiKey;
     const { page, close } = await open('');
+    // A page that is still starting would try this credential itself, and remove it before the reload.
+    await page.getByRole('navigation').waitFor();
     await page.evaluate(() => sessionStorage.setItem('quorate.credential', 'qk_nothing'));
     await page.reload();
     await page.getByRole('alert').waitFor();
