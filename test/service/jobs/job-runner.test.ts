@@ -71,6 +71,13 @@ describe('the runner', () => {
     expect(lines).toEqual(['job failed; retrying', 'jobs recovered']);
   });
 
+  test('waits for an index that is being built, without a warning', async () => {
+    const building = () => Promise.reject(new StoreError('INDEX_BUILDING', 'not yet'));
+    const { clock, lines, attempts } = start(['a/1'], building);
+    await clock.advance(10_000);
+    expect([lines, attempts.map(({ second }) => second)]).toEqual([[], [1, 2, 4, 8]]);
+  });
+
   test.each([
     ['the feature is unused', { isInUse: () => false, list: fail }],
     ['no quorum responds', { list: () => Promise.reject(new StoreError('READ_TIMEOUT', 'late')) }],

@@ -165,6 +165,8 @@ class JobQueue<J extends Job> {
     try {
       return await this.#kind.advance(job, signal);
     } catch (error) {
+      // A push can start a job together with the index that the job reads.
+      if (error instanceof StoreError && error.code === 'INDEX_BUILDING') return 'RETRY';
       const { id, tenant } = job;
       const fields = { kind: this.#kind.name, tenant, job: id, reason: reasonOf(error) };
       if (!signal.aborted) this.#failures.failed(fields, 'job failed; retrying');

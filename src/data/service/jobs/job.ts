@@ -60,7 +60,7 @@ export interface JobKind<J extends Job = Job> {
   list(): Promise<readonly J[]>;
   /**
    * Does a few seconds of work at most. `job` may be from an earlier listing. `signal` is aborted at shutdown. A
-   * rejection is logged, and counts as RETRY.
+   * rejection counts as RETRY, and is logged unless it is INDEX_BUILDING.
    */
   advance(job: J, signal: AbortSignal): Promise<JobOutcome>;
   /** Describes a tenant's unfinished jobs from stored state, so that all gateways agree. Omits those that have caught up. */
