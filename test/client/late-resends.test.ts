@@ -273,6 +273,38 @@ describe('a typed mutation that is resent after an hour', () => {
     expect([await reconnectAfterAnHour({ outcome }), await titleOf('a')]).toEqual([unknown, 'new']);
   });
 
+  describe.each([
+    ['set back', -18 * 60_000, true],
+    ['set back to before the write', -3_600_000, true],
+    ['set back, and the write has no cluster time', -18 * 60_000, false],
+  ])('after 20 minutes without a page, if the clock was %s,', (_clock, shiftMs, isDated) => {
+    test.each([
+      ['counts no vote twice', loseResponseAndEvents, 2],
+      ['counts a vote that never arrived', loseRequest, 1],
+    ])('%s', async (_name, fault, votes) => {
+      const [rows, tab] = [new Map(), { isClosed: false }];
+      const credential = () => (tab.isClosed ? undefined : world.token);
+      const client = await start({ credential, outbox: outboxOf(rows, tab) });
+      await finish(world.mutate(client, ...edit('b', 'first')));
+      await fault(() => world.mutate(client, ...vote('a')));
+      tab.isClosed = true;
+      client.stop();
+      if (!isDated)
+        for (const row of rows.values()) row.text = row.text.replace('SinceOnCluster', 'Other');
+      await pass(20 * 60_000);
+      // A write after this long removes the idempotency record.
+      if (fault !== loseRequest) await world.run('ann', ...vote('a'));
+      jest.setSystemTime(Date.now() + shiftMs);
+      world.gateway.clock.aheadMs = -shiftMs;
+      world.network.isDown = false;
+      const next = world.connect({ outbox: outboxOf(rows, {}) });
+      await finish(world.mutate(next, ...edit('b', 'next')));
+      await pass();
+      const { task } = await world.run('ann', '{ task(id: "a") { votes } }');
+      expect([task.votes, rows.size]).toEqual([votes, 0]);
+    });
+  });
+
   test.each([
     ['is applied by a page that shows nothing', (text) => text, 'mine'],
     [
@@ -284,6 +316,8 @@ describe('a typed mutation that is resent after an hour', () => {
     const [rows, tab] = [new Map(), { isClosed: false }];
     const credential = () => (tab.isClosed ? undefined : world.token);
     const client = await start({ credential, outbox: outboxOf(rows, tab) });
+    // The first write of a page asks for the time, and would wait for it instead of being sent.
+    await finish(world.mutate(client, ...edit('b', 'first')));
     await loseRequest(() => world.mutate(client, ...edit('a', 'mine')));
     tab.isClosed = true;
     client.stop();

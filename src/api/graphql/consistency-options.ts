@@ -41,7 +41,10 @@ export function resolveCall(
     responseSize: context.responseSize,
     footprint: context.reservation.footprint,
     ...(side === 'read' && cachePolicyOf(preferences)),
-    ...(side === 'write' && { unusedKeys: preferences.quorate?.unused }),
+    ...(side === 'write' && {
+      unusedKeys: preferences.quorate?.unused,
+      seededIds: preferences.quorate?.seeds,
+    }),
   };
 }
 

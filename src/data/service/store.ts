@@ -108,6 +108,8 @@ export interface Call extends OperationScope {
   readonly onWriteId?: ((writeId: string) => void) | undefined;
   /** By keyspace, the keys that the request may create only if they have no version. See `checkUnused`. */
   readonly unusedKeys?: ReadonlyMap<string, ReadonlySet<string>> | undefined;
+  /** The IDs that the caller has proved to have made up. */
+  readonly seededIds?: ReadonlySet<string> | undefined;
 }
 
 export interface JoinOptions {

@@ -64,6 +64,8 @@ const textOf = ({ list: { totalCount, nodes = [] } }) =>
   [totalCount, ...nodes.map(({ __typename, ...one }) => Object.values(one).join(''))].join(' ');
 const stored = async (text) => textOf(await world.run('ann', text));
 const send = (text, variables?, context?) => world.mutate(client, text, variables, { context });
+/** A page's first write asks for the time, so a fault would hit that request instead of the write. */
+const learnClusterTime = () => finish(send(vote, { ids: [] }));
 const outbox = () => storeOf(client).current().outbox.state;
 const writes = () => world.network.requests.filter(({ query }) => query.startsWith('mutation'));
 
@@ -348,7 +350,9 @@ describe('a batch with "where"', () => {
   ])('is applied once and shown after a lost response: %s', async (text, expected) => {
     await start();
     const seen = await watch(tasks, { live: false });
-    world.network.fate = () => ({ isLost: writes().length === 0 });
+    world.network.fate = ({ query }) => ({
+      isLost: query.startsWith('mutation') && writes().length === 0,
+    });
     void send(text);
     await pass(5_000);
     expect([writes().length, seen.at(-1)]).toEqual([2, expected]);
@@ -362,6 +366,7 @@ describe('a batch with "where"', () => {
   ])('fails offline, and is never sent later: %s', async (_, afterMs, message, cuts) => {
     await start();
     await watch(tasks);
+    await learnClusterTime();
     if (cuts) world.network.cut();
     else world.network.isDown = true;
     if (afterMs !== undefined) void send(vote, { ids: [] });
@@ -374,6 +379,7 @@ describe('a batch with "where"', () => {
   test.each(['a reload', 'another user'])('does not wait through %s', async (event) => {
     await start();
     await watch(tasks);
+    await learnClusterTime();
     world.network.fate = () => ({ responseMs: 5_000 });
     void send(vote, { ids: 'a' });
     void send(clear);

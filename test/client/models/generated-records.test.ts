@@ -310,7 +310,7 @@ describe('a creation whose ID has to change', () => {
   test('is not repeated if an attempt whose response was lost has created the record', async () => {
     await start(sdl);
     const page = await open('id title');
-    world.network.fate = () => ({ isLost: true });
+    world.network.fate = ({ query }) => ({ isLost: query.startsWith('mutation') });
     const { outcome } = await page.create({ title: 'x' });
     await pass();
     await push(withGenerated);
@@ -325,7 +325,7 @@ describe('a creation whose ID has to change', () => {
   ])('is not repeated after a lost response if the read of its ID %s', async (_, body) => {
     await start(sdl);
     const page = await open('id title');
-    world.network.fate = () => ({ isLost: true });
+    world.network.fate = ({ query }) => ({ isLost: query.startsWith('mutation') });
     const { outcome } = await page.create({ title: 'x' });
     await pass();
     await push(withGenerated);

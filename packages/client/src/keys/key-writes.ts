@@ -34,7 +34,7 @@ export class KeyWrites {
   readonly #authorship = new WeakMap<PendingWrite, Authorship>();
 
   constructor(deps: QueueDeps & Omit<SenderDeps, 'queue'>) {
-    this.#queue = new Queue<PendingWrite, void>(deps, {
+    this.#queue = new Queue<PendingWrite, void>(deps, deps.transport, {
       format: { versions: [1, 4], versionOf, storedForm },
       mustFollow: isSameKey,
       confirmAuthor: (write) => this.#authorship.get(write)?.verified,

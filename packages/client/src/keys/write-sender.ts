@@ -3,7 +3,12 @@ import { isIssuedToUser, isZeroRevision } from '../access.ts';
 import { ConflictError, hasCode, isUnauthenticated, wroteNothing } from '../errors.ts';
 import { isKeyUsed, lacksExtension } from '../links/extension.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { expiredKeyError, isUnchanged, type LateRepeat } from '../outbox/resending.ts';
+import {
+  expiredKeyError,
+  isUnchanged,
+  type FirstAttempt,
+  type LateRepeat,
+} from '../outbox/resending.ts';
 import type { Queue } from '../sync/queue.ts';
 import type { EntryNode, Level } from './documents.ts';
 import { sameJson } from '../sync/json.ts';
@@ -187,7 +192,7 @@ async function attempt(
   request: WriteRequest,
 ): Promise<WriteResponse['written']> {
   const { written } = await deps.queue.transmit(write, {
-    planLateRepeat: (since) => planLateRepeat(deps, write, request, since),
+    planLateRepeat: (first) => planLateRepeat(deps, write, request, first),
     send: (context, quorateExtension) =>
       deps.transport.request(documentOf(request), request.variables, {
         ...context,
@@ -203,10 +208,9 @@ async function planLateRepeat(
   deps: SenderDeps,
   write: PendingWrite,
   { mutation, variables }: WriteRequest,
-  uncertainSince: number,
+  first: FirstAttempt,
 ): Promise<LateRepeat | undefined> {
   const { keyspace, key, seen } = write;
-  const first = await deps.transport.dateAttempt(uncertainSince);
   const before = deps.keys.get(write).frozen?.state ?? seen.basis;
   const { revision } = (await reread(deps, write)).current;
   if (isUnchanged(revision, write.revision ?? seen.basis?.revision, first)) return {};

@@ -23,6 +23,8 @@ export interface FirstAttempt {
 export interface LateRepeat {
   /** By keyspace. */
   readonly unused?: Readonly<Record<string, readonly string[]>>;
+  /** By ID. Without its seed, a gateway checks only a key that the user may read whatever it holds. */
+  readonly seeds?: Readonly<Record<string, string>>;
 }
 
 class ExpiredKeyError extends Error {}

@@ -10,8 +10,11 @@ import {
   expiredKeyError,
   isTemporaryFailure,
   safeRetryMs,
+  type FirstAttempt,
   type LateRepeat,
 } from '../outbox/resending.ts';
+import { ClusterClock } from './cluster-clock.ts';
+import type { Transport } from './transport.ts';
 
 /** The members that every queued write has. They are part of both outbox formats. */
 export interface Queued {
@@ -20,6 +23,8 @@ export interface Queued {
   readonly createdAt: number;
   /** The start of the first attempt with an unknown outcome, in Unix milliseconds. */
   uncertainSince?: number | undefined;
+  /** `uncertainSince` in cluster time, or earlier. A write that an earlier release stored lacks it. */
+  uncertainSinceOnCluster?: number | undefined;
 }
 
 /** Adapts the queue to one kind of write. */
@@ -52,9 +57,9 @@ export interface QueueDeps {
 export interface Transmission<Response> {
   /**
    * Resolves to undefined if a repeat could undo a later write, now that gateways may have forgotten the idempotency
-   * key. It gets the time of the first attempt, by this device's clock.
+   * key.
    */
-  planLateRepeat?(uncertainSince: number): Promise<LateRepeat | undefined>;
+  planLateRepeat?(first: FirstAttempt): Promise<LateRepeat | undefined>;
   /** Sends the request with these additions to its context and its extension. Rejects if it failed. */
   send(
     context: Required<Omit<RetryContext, 'quorateSkipsRetries'>>,
@@ -89,13 +94,15 @@ export class Queue<Write extends Queued, Result> {
   readonly #deps: QueueDeps;
   readonly #sender: Sender<Write, Result>;
   readonly #journal: Journal<Write>;
+  readonly #clock: ClusterClock;
   readonly #tickets: Ticket<Write, Result>[] = [];
   #restoring: Promise<void> | undefined;
 
-  constructor(deps: QueueDeps, sender: Sender<Write, Result>) {
+  constructor(deps: QueueDeps, transport: Transport, sender: Sender<Write, Result>) {
     const { storage, user, outbox } = deps;
     this.#deps = deps;
     this.#sender = sender;
+    this.#clock = new ClusterClock(transport);
     this.#journal = new Journal(storage, user, (error) => outbox.report(error), sender.format);
     outbox.unsavedChecks.add(() => this.writes.some((write) => !this.#journal.has(write)));
   }
@@ -175,6 +182,7 @@ export class Queue<Write extends Queued, Result> {
   async transmit<Response>(write: Write, request: Transmission<Response>): Promise<Response> {
     const wasUncertain = write.uncertainSince !== undefined;
     const since = (write.uncertainSince = this.#dateFirstAttempt(write));
+    if (!wasUncertain) write.uncertainSinceOnCluster = this.#clock.nowMs;
     const safeUntilMs = since + safeRetryMs;
     const extension =
       Date.now() > safeUntilMs ? await this.#checkLateRepeat(request, since) : undefined;
@@ -202,21 +210,33 @@ export class Queue<Write extends Queued, Result> {
   }
 
   /**
-   * Returns `uncertainSince` for an attempt that starts now. It goes by whichever clock has advanced more, because the
-   * monotonic one stops while a device sleeps, and the other can be set back.
+   * Returns `uncertainSince` for an attempt that starts now. It goes by whichever clock has advanced most, because the
+   * monotonic one stops while a device sleeps or no page is open, and the other can be set back.
    */
   #dateFirstAttempt(write: Write): number {
     const [nowMs, monotonicMs] = [Date.now(), performance.now()];
-    const { uncertainSince = nowMs } = write;
+    const { uncertainSince, uncertainSinceOnCluster } = write;
     const ticket = this.#ticketOf(write);
-    const started = write.uncertainSince === undefined ? undefined : ticket?.monotonicSince;
-    const waitedMs = Math.max(
-      nowMs - uncertainSince,
-      Math.floor(monotonicMs - (started ?? monotonicMs)),
-    );
+    let waitedMs = 0;
+    if (uncertainSince !== undefined) {
+      const onDevice = nowMs - uncertainSince;
+      const elsewhere =
+        ticket?.monotonicSince === undefined
+          ? this.#waitOfRestored(uncertainSince, uncertainSinceOnCluster)
+          : Math.floor(monotonicMs - ticket.monotonicSince);
+      waitedMs = Math.min(nowMs, Math.max(0, onDevice, elsewhere));
+    }
     if (ticket) ticket.monotonicSince = monotonicMs - waitedMs;
-    // The clock was set back while no page was open, so the write may have waited for any length of time.
-    return started === undefined && uncertainSince > nowMs + clockMarginMs ? 0 : nowMs - waitedMs;
+    return nowMs - waitedMs;
+  }
+
+  /** Returns how long a write from a closed page has waited, or Infinity if that is unknown. */
+  #waitOfRestored(sinceOnDevice: number, sinceOnCluster: number | undefined): number {
+    const { nowMs } = this.#clock;
+    if (sinceOnCluster !== undefined && nowMs !== undefined) return nowMs - sinceOnCluster;
+    // An earlier release of the client or the gateway has no cluster time. A clock that is slow now may have been set back.
+    if (Date.now() < sinceOnDevice - clockMarginMs) return Infinity;
+    return (nowMs ?? Date.now()) - sinceOnDevice;
   }
 
   /**
@@ -227,11 +247,19 @@ export class Queue<Write extends Queued, Result> {
     request: Transmission<unknown>,
     uncertainSince: number,
   ): Promise<Extension | undefined> {
-    const repeat = await request.planLateRepeat?.(uncertainSince).catch((error: unknown) => {
-      if (isTemporaryFailure(error, this.#deps.identity)) throw error;
-    });
+    const repeat = await this.#unlessRefused(
+      this.#clock.dateAttempt(uncertainSince).then((first) => request.planLateRepeat?.(first)),
+    );
     if (!repeat) throw expiredKeyError();
-    return repeat.unused && { unused: repeat.unused };
+    return repeat.unused && { ...repeat };
+  }
+
+  /** Resolves to undefined after a permanent error. A temporary one is rethrown, so that the write keeps waiting. */
+  #unlessRefused<Response>(response: Promise<Response>): Promise<Response | undefined> {
+    return response.catch((error: unknown) => {
+      if (isTemporaryFailure(error, this.#deps.identity)) throw error;
+      return undefined;
+    });
   }
 
   #ticketOf(write: Write): Ticket<Write, Result> | undefined {
@@ -254,6 +282,8 @@ export class Queue<Write extends Queued, Result> {
     const { write } = ticket;
     if (!(await this.#waitForTurn(ticket))) return;
     try {
+      // Only the cluster's clock can measure a wait that outlasts this page.
+      if (this.#deps.storage) await this.#unlessRefused(this.#clock.synchronize());
       const apply = await this.#sender.send(write);
       // Remove the stored record first, so that a reload cannot resend a write that was reported as saved.
       await this.#journal.remove(write);

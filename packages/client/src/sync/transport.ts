@@ -9,14 +9,12 @@ import { CombinedGraphQLErrors } from '@apollo/client/errors';
 import { isMutationOperation } from '@apollo/client/utilities';
 import { deniesUser } from '../access.ts';
 import { refreshQueries } from '../cache/refresh.ts';
-import { asError, hasCode, isRefusal } from '../errors.ts';
+import { asError, isRefusal } from '../errors.ts';
 import type { User } from '../identity/identity.ts';
-import { extensionOf, withExtensions, type ExtensionContext } from '../links/extension.ts';
-import { joinQuery } from '../links/join-operation.ts';
+import { withExtensions, type ExtensionContext } from '../links/extension.ts';
 import { bypassingGatewayCache } from '../links/no-cache.ts';
 import { unansweredClients } from '../links/retry-link.ts';
 import { hasNetwork } from '../network.ts';
-import { clockMarginMs, type FirstAttempt } from '../outbox/resending.ts';
 import { livenessOf } from './live-status.ts';
 
 type RegionalLevel = 'LOCAL_QUORUM' | 'EACH_QUORUM';
@@ -61,22 +59,6 @@ export class Transport {
     const error = errorOf(result);
     if (error) throw error;
     return (result as { data: Data }).data;
-  }
-
-  /**
-   * Converts a time of this device's clock, which may be wrong by hours, to the time by which gateways stamp writes. The
-   * result is early by the delay of the response.
-   */
-  async dateAttempt(localMs: number): Promise<FirstAttempt> {
-    const result = await firstOf(this.observe(joinQuery, {}, { quorateExtension: { time: true } }));
-    const error = errorOf(result);
-    if (error && !hasCode(error, 'FORBIDDEN')) throw error;
-    const { time, tombstoneGraceMs = 0 } = extensionOf(result) ?? {};
-    const ageMs = Date.now() - localMs;
-    return {
-      atMs: typeof time === 'number' ? time - ageMs : 0,
-      hasTombstones: ageMs + clockMarginMs < Number(tombstoneGraceMs),
-    };
   }
 
   /** Shows the result of a write that an older gateway has answered without whole records. */

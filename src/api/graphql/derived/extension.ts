@@ -5,7 +5,7 @@ import { parseFollow, parseRead } from '../parts/part.ts';
 import { invalidMember } from './invalid-member.ts';
 import { parseCatalog, parseMeta, parseResume, parseUnused } from './members.ts';
 import { parsePending } from './pending.ts';
-import { parseWrites } from './writes.ts';
+import { parseSeeds, parseWrites } from './writes.ts';
 
 /** Each parser gets a member of `extensions.quorate` that is present, and throws `invalidMember` for a bad one. */
 const parsers = {
@@ -19,6 +19,7 @@ const parsers = {
   resume: parseResume,
   writes: parseWrites,
   unused: parseUnused,
+  seeds: parseSeeds,
 };
 
 function booleanParser(name: string): (value: unknown) => boolean {

@@ -31,13 +31,14 @@ export function parseResume(value: unknown): { after: string | undefined } {
   throw invalidMember('resume', 'an object with an optional cursor "after"');
 }
 
+/** Parses a member that has a list of keys or IDs for each keyspace. */
+export function parseIdLists(member: string, value: unknown): [keyspace: string, ids: string[]][] {
+  const isList = (ids: unknown) => Array.isArray(ids) && ids.every((id) => typeof id === 'string');
+  if (isMembers(value) && Object.values(value).every(isList))
+    return Object.entries(value as Record<string, string[]>);
+  throw invalidMember(member, 'an object with a list of IDs for each keyspace');
+}
+
 export function parseUnused(value: unknown): ReadonlyMap<string, ReadonlySet<string>> {
-  const invalid = () => invalidMember('unused', 'an object with a list of keys for each keyspace');
-  if (!isMembers(value)) throw invalid();
-  return new Map(
-    Object.entries(value).map(([keyspace, keys]) => {
-      if (!Array.isArray(keys) || !keys.every((key) => typeof key === 'string')) throw invalid();
-      return [keyspace, new Set(keys)];
-    }),
-  );
+  return new Map(parseIdLists('unused', value).map(([keyspace, ids]) => [keyspace, new Set(ids)]));
 }

@@ -3,7 +3,7 @@ import { responsePathAsArray, type GraphQLResolveInfo } from 'graphql';
 import type { Inclusion } from '../../../data/queries/query.ts';
 import { isValidKey } from '../../../data/metadata/keyspaces/key-checks.ts';
 import type { Call } from '../../../data/service/store.ts';
-import { invalidMember } from './invalid-member.ts';
+import { parseIdLists } from './members.ts';
 
 /** IDs by keyspace. */
 export type PendingIds = ReadonlyMap<string, ReadonlySet<string>>;
@@ -23,13 +23,11 @@ type Reply = Record<string, unknown>;
 
 /** Surplus and invalid IDs are dropped, because a queued mutation must not make the client's queries fail. */
 export function parsePending(value: unknown): PendingIds {
-  const invalid = () => invalidMember('pending', 'an object with a list of IDs for each keyspace');
-  if (typeof value !== 'object' || !value || Array.isArray(value)) throw invalid();
   return new Map(
-    Object.entries(value).map(([keyspace, ids]) => {
-      if (!Array.isArray(ids) || !ids.every((id) => typeof id === 'string')) throw invalid();
-      return [keyspace, new Set(ids.slice(0, maxPendingIds).filter(isValidKey))];
-    }),
+    parseIdLists('pending', value).map(([keyspace, ids]) => [
+      keyspace,
+      new Set(ids.slice(0, maxPendingIds).filter(isValidKey)),
+    ]),
   );
 }
 

@@ -45,6 +45,13 @@ export function parseWrites(value: unknown): Writes {
   return writes;
 }
 
+/** Returns the IDs that the caller has made up, as their seeds prove. */
+export function parseSeeds(value: unknown): ReadonlySet<string> {
+  if (!isMembers(value) || !Object.values(value).every((seed) => typeof seed === 'string'))
+    throw invalidMember('seeds', 'an object with a string for each ID');
+  return new Set(Object.keys(value).filter((id) => isSeeded(id, value[id] as string)));
+}
+
 const seededId = /^([\da-f]{8}-)?([\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-[89ab])[\da-f]{3}-[\da-f]{12}$/;
 
 /**

@@ -16,9 +16,16 @@ export function checkUnused(write: PreparedWrite, cell: Cell | undefined): Store
       'idempotencyKey',
     );
   if (visibleVersions(cell).length === 0) return undefined;
+  return notRepeatedError({ keyspace: keyspace.name, key: key.ref.key }, 'its key has been used');
+}
+
+export function notRepeatedError(
+  ref: { keyspace: string; key: string },
+  reason: string,
+): StoreError {
   return new StoreError(
     'CONFLICT',
-    'This write was resent after more than 9 minutes, and its key has been used. It may have been applied, so it was not repeated. Check the current value before you write again.',
-    { keyspace: keyspace.name, key: key.ref.key, field: 'unused' },
+    `This write is marked as a late retry, and ${reason}. It may have been applied, so it was not repeated. Check the current value before you write again.`,
+    { ...ref, field: 'unused' },
   );
 }

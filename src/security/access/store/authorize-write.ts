@@ -5,7 +5,7 @@
  * 2. Look up in `treatments` whether that verdict lets the write through, and whether it needs a guard.
  * 3. Refuse edits of members that the user cannot see.
  * 4. Unless the user may read the key whatever it holds, keep the response from describing it (`revealsState`,
- *    `contextOfHidden`).
+ *    `checkRevealsNoDeletion`, `contextOfHidden`).
  */
 import { hash } from 'node:crypto';
 import { isProtected } from '../../../data/models/protected-fields.ts';
@@ -17,8 +17,9 @@ import { policies } from '../../../data/metadata/policies.ts';
 import { checkWriteOptions } from '../../../data/service/request/validation.ts';
 import { checkKey } from '../../../data/metadata/keyspaces/key-checks.ts';
 import { verifyContext } from '../../../data/service/signing/signed-values.ts';
-import type { Caller, WriteOptions } from '../../../data/service/store.ts';
+import type { Call, Caller, WriteOptions } from '../../../data/service/store.ts';
 import { retryable } from '../../../data/service/write/idempotency.ts';
+import { notRepeatedError } from '../../../data/service/write/unused-keys.ts';
 import { userIdOf } from '../../tenancy/principal.ts';
 import type { UserRequest } from '../user-request.ts';
 import { checkVisibleEdits } from '../visible-members.ts';
@@ -68,6 +69,7 @@ const treatments: Record<'withConsensus' | 'withoutConsensus', Record<RuleVerdic
 export async function authorizeWrite(
   request: UserRequest,
   write: IntendedWrite,
+  call: Call,
 ): Promise<AuthorizedWrite> {
   const { key } = write;
   const { keyspace } = request;
@@ -97,6 +99,7 @@ export async function authorizeWrite(
   if (write.changes && !write.record) checkVisibleEdits(keyspace, write.changes);
 
   const isReadable = readVerdict === 'ALLOW';
+  if (!isReadable) checkRevealsNoDeletion(keyspace, write, call);
   const needsGuard = isGuarded || (!isReadable && revealsState(keyspace, write));
   const context = isReadable ? write.context : contextOfHidden(request, write);
   const guard = needsGuard ? createGuard(request, write) : undefined;
@@ -172,6 +175,20 @@ function revealsState(keyspace: Keyspace, write: IntendedWrite): boolean {
   if (write.value === undefined) return keyspace.model !== undefined;
   // A put can fail if it changes a protected field.
   return hasProtectedModel(keyspace, write);
+}
+
+/** The check for an unused key shows its tombstone. Under an ID that the user made up, that is their record's. */
+function checkRevealsNoDeletion(
+  { name }: Keyspace,
+  { key, value, record }: IntendedWrite,
+  call: Call,
+): void {
+  if (value === null || record?.action === 'update' || record?.isKeyGenerated) return;
+  if (call.unusedKeys?.get(name)?.has(key) && !call.seededIds?.has(key))
+    throw notRepeatedError(
+      { keyspace: name, key },
+      'the access rules hide whether its key has been used',
+    );
 }
 
 function hasProtectedModel({ model }: Keyspace, { record }: IntendedWrite): boolean {

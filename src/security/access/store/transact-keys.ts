@@ -113,7 +113,7 @@ async function run(
 
 /** Throws the first denial in the order of the keys. */
 function authorizeKeys(
-  { requests, named }: UserTransaction,
+  { requests, named, call }: UserTransaction,
   ordered: readonly OrderedWrite[],
   idempotencyKey: string | undefined,
 ): Promise<readonly AuthorizedKey[]> {
@@ -128,7 +128,11 @@ function authorizeKeys(
     const { order, earlier, mustBeReadable } = ordered[position] ?? {};
     const request = requests.of(key.keyspace).fork(earlier);
     const { overrides, isReadable } = await (key.write
-      ? authorizeWrite(request, { ...intendedWrite(key.write, key.check !== undefined), isRetry })
+      ? authorizeWrite(
+          request,
+          { ...intendedWrite(key.write, key.check !== undefined), isRetry },
+          call,
+        )
       : authorizeCheck(request, key.key, isRetry));
     const guard =
       overrides.guard && mustBeReadable

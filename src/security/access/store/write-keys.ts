@@ -36,7 +36,7 @@ export async function writeKey(
   // The children may belong to another user.
   if (write.kind === 'compareAndSet' && write.keepChildren)
     throw new StoreError('FORBIDDEN', 'Argument "keepChildren" requires the role WRITER or above.');
-  const authorized = await authorizeWrite(request, intendedWrite(write));
+  const authorized = await authorizeWrite(request, intendedWrite(write), call);
   const { overrides, isReadable } = authorized;
   try {
     const sent: KeyWrite =
@@ -133,7 +133,7 @@ export async function writeKeys(
 ): Promise<PutManyResult> {
   const { deps, keyspace } = request;
   checkItems(items);
-  const checked = await Promise.all(items.map((item) => authorizeItem(request, item)));
+  const checked = await Promise.all(items.map((item) => authorizeItem(request, item, call)));
   const allowed = checked.flatMap((item) => ('error' in item ? [] : item.write));
   const batch = {
     kind: 'putMany',
@@ -160,13 +160,14 @@ export async function writeKeys(
   return { results, session: sent.session, isUntracked: sent.isUntracked };
 }
 
-async function authorizeItem(batch: UserRequest, item: Item) {
+async function authorizeItem(batch: UserRequest, item: Item, call: Call) {
   // Items run concurrently, and each guard must know whether its own lookups have changed.
   const request = batch.fork();
   try {
     const { overrides, isReadable } = await authorizeWrite(
       request,
       intendedWrite(writeOfItem(request.keyspace.name, item)),
+      call,
     );
     return { overrides, isReadable, write: { ...item, ...overrides } };
   } catch (error) {

@@ -23,6 +23,8 @@ export interface RecordEdit {
   /** Empty until the client knows which model an upsert or a batch belongs to. */
   model: string;
   readonly id: string;
+  /** Proves that the client made up `id`. Earlier releases did not store it. */
+  readonly seed?: string | undefined;
   readonly input: Values;
   /** The response key of its field. Earlier releases did not store it, and had one edit for each field. */
   readonly key?: string;

@@ -1,6 +1,11 @@
 /** Decides whether a mutation can be repeated after gateways may have forgotten its idempotency key. */
 import type { Identity } from '../../identity/identity.ts';
-import { isTemporaryFailure, isUnchanged, type LateRepeat } from '../../outbox/resending.ts';
+import {
+  isTemporaryFailure,
+  isUnchanged,
+  type FirstAttempt,
+  type LateRepeat,
+} from '../../outbox/resending.ts';
 import type { RecordEdit } from '../data/edits.ts';
 import { keyspaceOf } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
@@ -17,9 +22,8 @@ export async function planLateRepeat(
   models: UserModels,
   identity: Identity,
   { edits, createdAt }: PendingMutation,
-  uncertainSince: number,
+  first: FirstAttempt,
 ): Promise<LateRepeat | undefined> {
-  const first = await models.transport.dateAttempt(uncertainSince);
   const unused = new Map<string, string[]>();
   // Only the extension leaves a settled record out of the request.
   for (const edit of edits.filter(({ isSettled }) => !isSettled || !models.source.hasExtension)) {
@@ -41,7 +45,9 @@ export async function planLateRepeat(
     const keyspace = keyspaceOf(model);
     unused.set(keyspace, [...(unused.get(keyspace) ?? []), id]);
   }
-  return unused.size > 0 ? { unused: Object.fromEntries(unused) } : {};
+  if (unused.size === 0) return {};
+  const seeds = edits.flatMap(({ id, seed }) => (seed ? [[id, seed] as const] : []));
+  return { unused: Object.fromEntries(unused), seeds: Object.fromEntries(seeds) };
 }
 
 /** Returns whether the first of the mutation's edits of this record can create it. */

@@ -126,7 +126,7 @@ export class ModelWrites {
       recordOf: ({ model, id }) =>
         models.catalog.model(model) && { value: models.data.peek(model, id)?.value },
     });
-    this.queue = new Queue<PendingMutation, Response>(deps, {
+    this.queue = new Queue<PendingMutation, Response>(deps, models.transport, {
       format: mutationFormat,
       mustFollow: (mutation, earlier) => this.#order.mustFollow(mutation, earlier),
       send: (mutation) => this.#send(mutation),
@@ -449,7 +449,7 @@ export class ModelWrites {
     let isAtomic = isTransaction || fields.length === 1;
     let hasResults = false;
     return this.queue.transmit(mutation, {
-      planLateRepeat: (since) => planLateRepeat(models, this.#deps.identity, mutation, since),
+      planLateRepeat: (first) => planLateRepeat(models, this.#deps.identity, mutation, first),
       send: async ({ quorateOnRetry, quorateRetryUntilMs }, late) => {
         const startedAt = data.tick();
         // A repeated `where` no longer returns the records that have stopped matching.

@@ -204,14 +204,15 @@ interface FieldPlan {
   readonly seed: string;
 }
 
-type Target = Pick<RecordEdit, 'id' | 'input'>;
+type Target = Pick<RecordEdit, 'id' | 'seed' | 'input'>;
 
 const rounded = (input: unknown) => JSON.parse(JSON.stringify(membersOf(input))) as Values;
 export const itemsOf = (list: unknown): unknown[] => [list ?? []].flat();
 
 /** Returns a record's ID, and whether the client may replace it. */
 function idOf(given: unknown, { draftIds, seed }: FieldPlan) {
-  if (given === undefined || given === null) return { id: timeOrderedId(seed), isDraft: true };
+  if (given === undefined || given === null)
+    return { id: timeOrderedId(seed), seed, isDraft: true };
   const id = typeof given === 'string' ? given : JSON.stringify(given);
   return { id, isDraft: draftIds.includes(id) };
 }
@@ -219,14 +220,14 @@ function idOf(given: unknown, { draftIds, seed }: FieldPlan) {
 function planRecord(args: Values, plan: FieldPlan): Target {
   const { kind, model, key, bindings } = plan;
   const input = membersOf(args['input']);
-  const { id, isDraft } = idOf(
+  const { id, seed, isDraft } = idOf(
     (kind === 'create' ? input : args)['id'] ?? args['expectedId'],
     plan,
   );
   if (kind === 'create' && isDraft && args['input'])
     bindings.set(key, 'input', `Create${model}Input!`, { ...input, id });
   if (kind === 'upsert' && isDraft && !('id' in args)) bindings.set(key, 'expectedId', 'ID', id);
-  return { id, input: rounded(input) };
+  return { id, seed, input: rounded(input) };
 }
 
 function planBatch(args: Values, plan: FieldPlan): Target[] {
