@@ -36,6 +36,18 @@ describe('availability while one of three replicas is down', () => {
     expect(checkAvailable(refused.slice(0, 4), [freeze])).toEqual([]);
   });
 
+  test('requests during a cut between regions do not count against another fault', () => {
+    const refused = tries(7, { status: 'fail', code: 'QUORUM_UNAVAILABLE' });
+    const cutUntil = (endNs) => ({
+      kind: 'region cut off',
+      target: 'all links',
+      startNs: 0,
+      endNs,
+    });
+    expect(checkAvailable(refused, [freeze, cutUntil(120)])).toEqual([]);
+    expect(checkAvailable(refused, [freeze, cutUntil(105)])).toHaveLength(1);
+  });
+
   test('a level that succeeds only outside the fault is reported', () => {
     const outside = tries(9, { status: 'ok' }).map((item, at) => ({
       ...item,

@@ -162,10 +162,14 @@ export function checkAvailable(
   operations: readonly Operation[],
   faults: readonly Fault[],
 ): readonly string[] {
+  const cuts = faults.filter(({ kind }) => kind === 'region cut off');
+  const connected = operations.filter(({ start, end = Infinity }) =>
+    cuts.every(({ startNs, endNs = Infinity }) => end < startNs || start > endNs),
+  );
   return faults
     .filter(({ kind }) => !isGatewayKill(kind) && kind !== 'region cut off')
     .flatMap((fault) =>
-      findUnavailableLevels(operationsDuring(operations, fault)).map(
+      findUnavailableLevels(operationsDuring(connected, fault)).map(
         (message) => `during the ${fault.kind} (${fault.target}) ${message}`,
       ),
     );
