@@ -56,6 +56,20 @@ for (const page of pages) {
   );
 }
 
+test('the example that resumes a subscription works if the feed sends a gap', async () => {
+  const examples = parseExamples(read('docs/guides/subscriptions.md'));
+  const at = examples.findIndex(({ language }) => language === 'python');
+  const resume = examples[at]!;
+  // A cursor ends with the digest of its filter, and resumes with a gap if that differs.
+  const code = resume.code.replace('<cursor>', `<cursor>~${'0'.repeat(12)}`);
+  const gateway = await startRealEdge({}, { shared: true });
+  try {
+    await runExamples([...examples.slice(0, at), { ...resume, code }], gateway.origin);
+  } finally {
+    await gateway.close();
+  }
+}, 180_000);
+
 // The README's last example stops two databases, so it gets its own cluster.
 test('the examples of README.md work', async () => {
   const dev = await startDevCluster();
