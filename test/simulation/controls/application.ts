@@ -289,6 +289,12 @@ function notAwaitingCalls(): Defects {
   };
 }
 
+/** Treats a late creation like any other. */
+const ignoringUnusedKeys = overriding((store) => ({
+  put: (caller, args, options, scope) =>
+    store.put(caller, args, options, { ...scope, unusedKeys: undefined }),
+}));
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -373,6 +379,11 @@ export const applicationControls: readonly Control[] = [
     ...{ scenario, violation: /final audit .* misses import/ },
     script: importAfterPartialPurge,
     defects: purgingHiddenVersions,
+  },
+  {
+    name: 'a late creation ignores a tombstone',
+    ...{ scenario, violation: /^a late creation undid a deletion/ },
+    defects: ignoringUnusedKeys,
   },
   {
     name: 'triggers do not scan after a gap in the logs',

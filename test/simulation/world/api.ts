@@ -9,6 +9,7 @@ import {
 } from '../../../src/api/graphql/extensions/triggers.ts';
 import { AuditLog } from '../../../src/security/audit/audit-log.ts';
 import { formatResult } from '../../../src/api/gateway/graphql-http/result-text.ts';
+import { parseExtension } from '../../../src/api/graphql/derived/extension.ts';
 import type { DocumentPolicy } from '../../../src/api/graphql/documents/document-admission.ts';
 import { createEngine, type Engine } from '../../../src/api/graphql/engine.ts';
 import { createRequestContext, type Services } from '../../../src/api/graphql/request-context.ts';
@@ -31,6 +32,7 @@ export interface GraphQLRequest {
   readonly principal: Principal;
   readonly document: string;
   readonly variables: object;
+  readonly extension?: object | undefined;
 }
 
 const noQuota = {};
@@ -115,7 +117,7 @@ export class Api {
     return () => void opening.then((events) => 'return' in events && events.return());
   }
 
-  async #prepare({ principal, document: query, variables }: GraphQLRequest) {
+  async #prepare({ principal, document: query, variables, extension }: GraphQLRequest) {
     const engine = this.#engine;
     try {
       const document = engine.parse(engine.admit({ query }, principal)!);
@@ -124,7 +126,11 @@ export class Api {
       if (errors.length > 0) return { errors };
       const text = JSON.stringify(variables);
       const context = createRequestContext(this.#services, {
-        ...{ principal, transport: 'http', preferences: {} },
+        ...{
+          principal,
+          transport: 'http',
+          preferences: extension ? { quorate: parseExtension(extension) } : {},
+        },
         variablesSource: () => rootSource(text),
       });
       return { document, operationName: undefined, variables: JSON.parse(text), context, models };

@@ -5,6 +5,8 @@ export interface Request {
   readonly gateway: number;
   readonly document: string;
   readonly variables: object;
+  /** The request's `extensions.quorate`. Only the simulator sends it. */
+  readonly extension?: object;
 }
 
 export interface ResponseError {

@@ -16,6 +16,7 @@ import type { World } from '../../world/world.ts';
 import { geographyOf, initialCopies } from '../regions/geography.ts';
 import { Application } from './application.ts';
 import { crossRetries, raceCascade, strandMove, trimUnreadLogs } from './episodes.ts';
+import { resendLateCreations } from './late-creations.ts';
 import { openLivePage } from './live-page.ts';
 import { addKeepsake, importOf, readInEveryWay, repeatWrite, work } from './operations.ts';
 import type { Stage } from './schema.ts';
@@ -61,7 +62,7 @@ export const application: Scenario = {
   name: 'application',
   guarantee: 'a typed application loses and leaks nothing',
   checker:
-    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers; a revert finds the deleted records',
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers; a revert finds the deleted records; a late creation undoes no deletion',
   setting: {
     weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
     requestMs: 600,
@@ -88,6 +89,8 @@ export const application: Scenario = {
   async afterwards(world) {
     await secondPhase(world);
     if (world.admit()) await undoDeletion(applicationOf(world), world);
+    await recover(world);
+    if (world.admit()) await resendLateCreations(applicationOf(world), world);
   },
   check(world) {
     const { app, purged } = runs.get(world)!;

@@ -6,14 +6,14 @@ export interface SchemaOptions {
   readonly minimumWriteLevel: 'ONE' | 'QUORUM';
   /** Default: those of the cluster. */
   readonly regions?: readonly RegionCopies[] | undefined;
-  /** The name of the field of a task that the last push removes. */
+  /** The name of the field of a task that a push removes. */
   readonly draftField: string;
   /** Partitions the comments by task, and lets each push change the partitioners of tasks and pins. */
   readonly isScaled?: boolean;
 }
 
 /** The schemas of a run, in the order of their pushes. */
-export const stages = ['first', 'withRank', 'withoutDraft'] as const;
+export const stages = ['first', 'withRank', 'withoutDraft', 'withNotes'] as const;
 export type Stage = (typeof stages)[number];
 
 const common = ['serial', 'ownerId', 'title', 'note', 'labels', 'votes'];
@@ -48,7 +48,7 @@ function memberRules(boardOf: (record: string) => string): string {
 /**
  * A board has tasks, which have comments, and pins, which outlive it. A record's owner can always use it, at any level.
  * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
- * Cards and marks belong to no board; see `cards.ts` and `marks.ts`.
+ * Cards, marks and notes belong to no board; see `cards.ts`, `marks.ts` and `late-creations.ts`.
  */
 export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const { minimumWriteLevel, regions, draftField, isScaled } = options;
@@ -60,6 +60,10 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
     `partitioner: ${isHashed ? 'CONSISTENT_HASH' : 'RANGE'}`;
   const onBoard = `${memberRules((record) => `${record}.boardId`)}
     @index(name: "byBoard", fields: ["boardId"])`;
+  const note = `type Note ${model()} @allow(to: [CREATE], when: "newValue.ownerId == auth.sub") {
+      id: ID!
+      ownerId: ID! @immutable
+    }`;
   return `
     type Board ${model()}
       @allow(to: [CREATE], when: "has(auth.sub)")
@@ -70,7 +74,7 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
     type Task ${model(partitioner(stage === 'withRank'))} ${onBoard} {
       ${commonFields}
       ${stage === 'first' ? '' : 'rank: Int! @default(value: 1)'}
-      ${stage === 'withoutDraft' ? '' : `${draftField}: String`}
+      ${stage === 'first' || stage === 'withRank' ? `${draftField}: String` : ''}
       boardId: ID!
       board: Board @belongsTo(field: "boardId", onDelete: CASCADE)
     }
@@ -109,5 +113,5 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
       color: String! @default(value: "${defaultColor}")
       labels: [String!]! @set
       votes: Int! @counter
-    }`;
+    }${stage === 'withNotes' ? note : ''}`;
 }

@@ -81,7 +81,7 @@ export class SimulatedDriver implements Driver {
   }
 }
 
-function signedIn({ user, document, variables }: Request): GraphQLRequest {
+function signedIn({ user, document, variables, extension }: Request): GraphQLRequest {
   const access = user === server ? { role: 'ADMIN' } : { role: 'USER', claims: { sub: user } };
-  return { principal: { tenant, ...access }, document, variables };
+  return { principal: { tenant, ...access }, document, variables, extension };
 }
