@@ -2,9 +2,20 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { finish } from '../../src/base/runtime/time-slices.ts';
 import { recordSchema } from '../../src/data/service/records/record-document.ts';
-import { emptyCell, join, seenNothing } from '../../src/replication/causality/cell.ts';
+import {
+  emptyCell,
+  join,
+  latestUs,
+  seenNothing,
+  withOutcome,
+} from '../../src/replication/causality/cell.ts';
+import {
+  createConfirmation,
+  generationId,
+} from '../../src/replication/causality/record-retention.ts';
 import { withIdempotencyRecord } from '../../src/replication/coordinator/write/change.ts';
 import { documentOrError } from '../../src/replication/coordinator/write/compose-document.ts';
+import { latestStart } from '../../src/replication/merging/generations.ts';
 import { mergedRecord } from '../../src/replication/merging/merged-cell.ts';
 import { compile } from '../graphql/models/support.ts';
 import { edit } from './world.ts';
@@ -31,13 +42,20 @@ function openReplicas() {
     if (next instanceof Error) throw next;
     // Without its idempotency record, the next update moves the increment into the total.
     const recorded = withIdempotencyRecord(next, change, nowUs, [actor, next.context.get(actor)]);
-    cells[at] = { ...recorded, outcomes: undefined };
+    const outcomes = [...(recorded.outcomes ?? [])].filter(([name]) => name === generationId);
+    cells[at] = { ...recorded, outcomes: new Map(outcomes) };
   }
   mint(0, 'create', { value: '{"likes":0}' });
   cells.fill(cells[0]);
   return {
     cells,
-    pause: (us) => (nowUs += us),
+    /** Does nothing if the replica lacks the latest creation, as a gateway would find. */
+    confirm(at, { missesCreation = false } = {}) {
+      if (latestStart(cells[at].siblings) < latestStart(cells[0].siblings) && !missesCreation)
+        return;
+      const confirmation = createConfirmation(latestUs(cells[at].context));
+      cells[at] = withOutcome(cells[at], generationId, confirmation);
+    },
     add: (at, amount, hasKey = false) =>
       mint(at, 'update', { edits: [edit('increment', '/likes', amount)], hasKey }),
     retitle: (at) => mint(at, 'update', { edits: [edit('set', '/title', `${nowUs}`)] }),
@@ -59,18 +77,30 @@ const likesIn = (cells) =>
 
 test('a counter has exactly the increments since its record was last created', () => {
   const step = fc.record({
-    does: fc.constantFrom('add', 'add', 'addOnce', 'addOnce', 'retitle', 'hear', 'hear', 'replace'),
+    does: fc.constantFrom(
+      'add',
+      'add',
+      'addOnce',
+      'addOnce',
+      'retitle',
+      'hear',
+      'hear',
+      'replace',
+      'confirm',
+      'confirm',
+    ),
     at: fc.nat(2),
     choice: fc.nat(30),
   });
-  const property = fc.property(fc.array(step, { maxLength: 20, size: 'max' }), (history) => {
-    const { cells, add, retitle, replace } = openReplicas();
+  const property = fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (history) => {
+    const { cells, add, retitle, replace, confirm } = openReplicas();
     const states = [];
     let expected = 0;
     for (const [index, { does, at, choice }] of history.entries()) {
       if (does === 'hear') cells[at] = join(cells[at], states[choice] ?? cells[choice % 3]);
       else if (does === 'retitle') retitle(at);
       else if (does === 'replace') replace();
+      else if (does === 'confirm') confirm(at);
       else add(at, 2 ** index, does === 'addOnce');
       if (does === 'replace') expected = 0;
       else if (does.startsWith('add')) expected += 2 ** index;
@@ -84,21 +114,19 @@ test('a counter has exactly the increments since its record was last created', (
   fc.assert(property, { numRuns: 300 });
 });
 
-test.each([false, true])(
-  'a long history stays small, and is split at a pause (idempotent: %s)',
-  (hasKey) => {
-    const { cells, add, pause, replace } = openReplicas();
-    for (let nth = 0; nth < 50; nth += 1) add(1, 1_000, hasKey);
-    replace();
-    pause(1_000);
-    for (let nth = 0; nth < 200; nth += 1) add(1, 1, hasKey);
-    expect(likesIn(cells)).toBe(200);
-    expect(JSON.stringify(cells[1].siblings[0].parts).length).toBeLessThan(800);
-  },
-);
+test.each([false, true])('a confirmed history stays small (idempotent: %s)', (hasKey) => {
+  const { cells, add, confirm } = openReplicas();
+  for (let nth = 0; nth < 200; nth += 1) add(1, 1, hasKey);
+  confirm(1);
+  // Another replica drops the subtotals, because this one may never mint again.
+  cells[2] = join(cells[2], cells[1]);
+  add(2, 1, hasKey);
+  expect(likesIn(cells)).toBe(201);
+  expect(JSON.stringify(cells[2].siblings[0].parts).length).toBeLessThan(500);
+});
 
-test('however long its history, a counter has all later increments, and none that the creation saw', () => {
-  const run = fc.record({ count: fc.nat(40), hasKey: fc.boolean(), pauseUs: fc.nat(200) });
+test('however long its history, a counter has all later increments and no earlier one', () => {
+  const run = fc.record({ count: fc.nat(40), hasKey: fc.boolean(), confirms: fc.boolean() });
   const runs = fc.array(run, { maxLength: 3 });
   const property = fc.property(
     runs,
@@ -106,34 +134,34 @@ test('however long its history, a counter has all later increments, and none tha
     runs,
     fc.boolean(),
     (seen, unseen, later, isSeenLate) => {
-      const { cells, add, pause, replace } = openReplicas();
-      /** Each kind of increment has three decimal digits of the counter. Returns how many were added. */
+      const { cells, add, confirm, replace } = openReplicas();
+      /** Returns how many were added. */
       function addAll(all, amount) {
-        for (const { count, hasKey, pauseUs } of all) {
+        for (const { count, hasKey, confirms } of all) {
           for (let nth = 0; nth < count; nth += 1) add(1, amount, hasKey);
-          pause(pauseUs);
+          if (confirms) confirm(1);
         }
         return all.reduce((sum, { count }) => sum + count, 0);
       }
       addAll(seen, 1_000_000);
       const [, shared] = cells;
       const hear = () => (cells[0] = join(cells[0], shared));
-      const unseenCount = addAll(unseen, 1_000);
+      addAll(unseen, 1_000);
       if (!isSeenLate) hear();
       replace(hear);
       const laterCount = addAll(later, 1);
-      const likes = likesIn(cells);
-      expect(likes % 1_000).toBe(laterCount);
-      expect(Math.floor(likes / 1_000)).toBeLessThanOrEqual(laterCount > 10 ? unseenCount : 0);
+      expect(likesIn(cells)).toBe(laterCount);
     },
   );
   fc.assert(property, { numRuns: 60 });
 });
 
-test('no later increment is lost if the history has no subtotal for the creation', () => {
-  const { cells, add, replace } = openReplicas();
+test('a creation that is in flight during a confirmation takes effect after it', () => {
+  const { cells, add, confirm, replace } = openReplicas();
   for (let nth = 0; nth < 50; nth += 1) add(1, 1_000);
   replace();
-  for (let nth = 0; nth < 900; nth += 1) add(1, 1);
-  expect(likesIn(cells) % 1_000).toBe(900);
+  for (let nth = 0; nth < 5; nth += 1) add(1, 100);
+  confirm(1, { missesCreation: true });
+  for (let nth = 0; nth < 7; nth += 1) add(1, 1);
+  expect(likesIn(cells)).toBe(7);
 });

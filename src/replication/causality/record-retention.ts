@@ -43,8 +43,11 @@ export const confirmationId = 'confirmed';
 /** Like `confirmationId`, for the time up to which records are shared. */
 export const sharingId = 'shared';
 
+/** Like `confirmationId`, for the time up to which no other record had taken the ID. See merging/counter-history. */
+export const generationId = 'generation';
+
 export function isConfirmation(id: string): boolean {
-  return id === confirmationId || id === sharingId;
+  return id === confirmationId || id === sharingId || id === generationId;
 }
 
 type Entry = readonly [id: string, record: OutcomeRecord];
@@ -76,7 +79,7 @@ export function expiredRecords(outcomes: Outcomes, latestUs: number): readonly s
 
 /**
  * Returns the cell without its idempotency records up to `upToUs`, or the cell itself if it has none. Records with
- * several attempts stay, so readers see no difference. Confirmations go with the last record.
+ * several attempts stay, so readers see no difference. Their confirmations go with the last one.
  *
  * The result may be stored only if those writes have no undiscovered attempt.
  */
@@ -92,7 +95,9 @@ export function withoutRecordsUpTo<C extends { readonly outcomes?: Outcomes }>(
   );
   if (others.length === (outcomes?.size ?? 0)) return cell;
   const hasRecords = others.some(([, record]) => isIdempotencyRecord(record));
-  const kept = hasRecords ? others : others.filter(([id]) => !isConfirmation(id));
+  const kept = hasRecords
+    ? others
+    : others.filter(([id]) => id !== confirmationId && id !== sharingId);
   return kept.length > 0 ? { ...cell, outcomes: new Map(kept) } : rest;
 }
 

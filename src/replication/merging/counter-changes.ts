@@ -7,7 +7,7 @@ import {
   resetParts,
   resetTotalOf,
 } from './counter.ts';
-import { withSubtotal } from './counter-history.ts';
+import { withoutConfirmedSubtotals, withSubtotal } from './counter-history.ts';
 import { differenceOf, sumOf } from './decimal.ts';
 import type { DocumentEditor } from './editor.ts';
 import type { Part, PartOf } from './document.ts';
@@ -16,12 +16,17 @@ import type { Steps } from '../../base/runtime/time-slices.ts';
 
 /** Adds to the running total of the minting replica. */
 export function addToTotal(editor: DocumentEditor, at: string, amount: string): void {
-  const { dot, keepsSubtotals } = editor.by;
+  const { dot, subtotals } = editor.by;
   changeTotal(editor, at, (total) => {
     const text = sumOf([total.text, amount]);
-    if (!keepsSubtotals) return { ...total, text };
+    if (!subtotals) return { ...total, text };
     const plain = differenceOf(text, total.folded?.[1] ?? '0');
-    return { ...total, text, plainSums: withSubtotal(total.plainSums ?? [], [dot.counter, plain]) };
+    const next = [dot.counter, plain] as const;
+    return {
+      ...total,
+      text,
+      plainSums: withSubtotal(total.plainSums ?? [], next, subtotals.swapStartUs),
+    };
   });
 }
 
@@ -33,7 +38,7 @@ function foldIntoTotal(editor: DocumentEditor, at: string, parts: readonly PartO
       const [last, sum, first] = folded ?? [0, '0', dot.counter];
       text = sumOf([text, amount]);
       folded = [Math.max(last, dot.counter), sumOf([sum, amount]), first];
-      if (editor.by.keepsSubtotals) foldedSums = withSubtotal(foldedSums, [folded[0], folded[1]]);
+      if (editor.by.subtotals) foldedSums = withSubtotal(foldedSums, [folded[0], folded[1]]);
     }
     return { ...total, text, ...(folded && { folded }), ...(foldedSums[0] && { foldedSums }) };
   });
@@ -92,8 +97,18 @@ export function* compactCounters(
     if (partsHere.some((part) => part.kind === 'taken')) foldResets(editor, at);
     if (!keepsIncrements && partsHere.some((part) => part.kind === 'once'))
       foldIncrements(editor, at);
+    if (partsHere.some((part) => part.kind === 'total')) dropSubtotals(editor, at);
     if (isStepOver(partsHere.length + 1)) yield;
   }
+}
+
+/** This includes the totals of other replicas, which may never mint again. */
+function dropSubtotals(editor: DocumentEditor, at: string): void {
+  const { confirmed } = editor.by.subtotals ?? {};
+  if (!confirmed) return;
+  const trim = (part: Part) =>
+    part.kind === 'total' ? withoutConfirmedSubtotals(part, confirmed) : part;
+  editor.set(at, editor.at(at).map(trim));
 }
 
 function foldIncrements(editor: DocumentEditor, at: string): void {

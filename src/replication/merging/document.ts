@@ -17,6 +17,9 @@ export type SeenTotal = readonly [
 /** The sum of a replica's increments of one kind, up to and including the one with this dot counter. */
 export type Subtotal = readonly [counter: number, sum: string];
 
+/** No record after the one that was created at `startedAtUs` had taken its ID by `atUs`. */
+export type Confirmed = readonly [atUs: number, startedAtUs: number];
+
 /** A `once` part that a reset removed. */
 export type SeenIncrement = readonly [counter: number, amount: string];
 
@@ -48,7 +51,7 @@ type Content =
   /**
    * The running total of the minting replica, which started at dot counter `from`. `less` is the amount observed by the
    * latest reset that the replica knows of. `folded` has the sum of the `once` parts in it, and their dot counters' range.
-   * `foldedSums` has earlier values of that sum, and `plainSums` of the rest; see `counter-history`.
+   * `foldedSums` has earlier values of that sum, and `plainSums` of the rest, since `confirmed`; see `counter-history`.
    */
   | {
       readonly kind: 'total';
@@ -58,6 +61,7 @@ type Content =
       readonly folded?: readonly [last: number, sum: string, first: number];
       readonly plainSums?: readonly Subtotal[];
       readonly foldedSums?: readonly Subtotal[];
+      readonly confirmed?: Confirmed;
     }
   /**
    * An increment with an idempotency key. It counts once, however many replicas minted it. `after` has the dots of the

@@ -1,6 +1,6 @@
 import { compareDots, type Dot } from '../causality/dot.ts';
 import { resetOf } from './counter.ts';
-import type { Part, PartOf } from './document.ts';
+import type { Confirmed, Part, PartOf } from './document.ts';
 import {
   elementsInSteps,
   equalityKeyInSteps,
@@ -28,8 +28,11 @@ export interface EditContext {
   readonly hasRecord: (id: string) => boolean;
   /** An increment with this idempotency key and a lower dot counter is an earlier write, not an attempt of this one. */
   readonly attemptsFromUs?: number | undefined;
-  /** True if the write's replica may have missed the creation of another record under this key. */
-  readonly keepsSubtotals?: boolean | undefined;
+  /**
+   * Set if the write's replica may have missed the creation of another record under this key. `swapStartUs` is the
+   * replica's latest dot counter from before the swap that stores this write.
+   */
+  readonly subtotals?: { readonly confirmed: Confirmed; readonly swapStartUs: number } | undefined;
 }
 
 export interface PathValue {

@@ -71,7 +71,8 @@ export function nextGeneration(
   };
 }
 
-function latestStart(versions: readonly Sibling[]): number {
+/** Returns the time of the latest creation that reused the ID, or 0. */
+export function latestStart(versions: readonly Sibling[]): number {
   return versions.reduce((latest, { parts }) => Math.max(latest, parts?.startedAtUs ?? 0), 0);
 }
 

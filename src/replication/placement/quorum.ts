@@ -2,6 +2,11 @@ export function majority(n: number): number {
   return Math.floor(n / 2) + 1;
 }
 
+/** Returns the number of replicas that overlaps with every majority. */
+export function overlappingCount(n: number): number {
+  return n - majority(n) + 1;
+}
+
 export interface Tally {
   readonly sent: number;
   readonly need: number;

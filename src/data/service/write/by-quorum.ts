@@ -19,7 +19,9 @@ import type { Change, MergingChange } from '../../../replication/coordinator/wri
 import {
   changedDuringWriteError,
   QuorumReadRequiredError,
+  UnconfirmedIncrementsError,
 } from '../../../replication/coordinator/write/compose-document.ts';
+import { confirmForWrite } from '../../../replication/coordinator/write/confirm-generation.ts';
 import { stampFor, writeLww } from '../../../replication/coordinator/write/write-lww.ts';
 import {
   write as mintAndForward,
@@ -28,6 +30,7 @@ import {
 import { StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
 import { documentFingerprints } from '../../../replication/merging/merged-cell.ts';
+import { overlappingCount } from '../../../replication/placement/quorum.ts';
 import type { RuleVerdict } from '../../rules/decide.ts';
 import { toEntry, toEntryInTurn } from '../entry.ts';
 import { policies } from '../../metadata/policies.ts';
@@ -40,13 +43,7 @@ import { findEarlierCreation } from './generated-ids.ts';
 import { checkRivals, checkUnsharedRecords, firstOutcome } from './idempotency.ts';
 import type { AppliedWrite, PreparedWrite } from './prepared-write.ts';
 import { throwIfRefused } from './reference-check.ts';
-import {
-  needsState,
-  ordinaryRouteOf,
-  overlappingCount,
-  triesFixedFields,
-  type Route,
-} from './route.ts';
+import { needsState, ordinaryRouteOf, triesFixedFields, type Route } from './route.ts';
 import { checkUnused } from './unused-keys.ts';
 import {
   globalMajority,
@@ -529,6 +526,10 @@ async function writeDocument(
     try {
       return await mintAndForward(deps, key, { plan, change: next });
     } catch (error) {
+      if (error instanceof UnconfirmedIncrementsError) {
+        next = withKnownState(next, await confirmForWrite(deps, key, { plan, cell: error.cell }));
+        continue;
+      }
       // The minting replica may have missed the record's creation.
       const mayExist =
         !hasReadMajority && error instanceof StoreError && error.code === 'NOT_FOUND';

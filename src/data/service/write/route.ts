@@ -1,7 +1,7 @@
 import type { Plan } from '../../../replication/coordinator/plan.ts';
 import { hasBound } from '../../../replication/merging/edit.ts';
 import { fixedFieldsOf } from '../../models/protected-fields.ts';
-import { majority } from '../../../replication/placement/quorum.ts';
+import { majority, overlappingCount } from '../../../replication/placement/quorum.ts';
 import type { Keyspace } from '../../metadata/keyspaces/keyspace.ts';
 import { levels } from '../../metadata/levels.ts';
 import { policies } from '../../metadata/policies.ts';
@@ -206,11 +206,6 @@ function nearbyReadOf(write: RoutedWrite): FirstRead | undefined {
   // A second LWW attempt gets a later stamp, so it must not miss a first one that a global majority acknowledged.
   const canMissAttempt = !key.convergence.isLww || plan.scope === 'each';
   return !needsState(write) && canMissAttempt && hasLocalMajority(key) ? 'localFirst' : undefined;
-}
-
-/** Returns the number of replicas that overlaps with every majority. */
-export function overlappingCount(replicationFactor: number): number {
-  return replicationFactor - majority(replicationFactor) + 1;
 }
 
 /** True for a write at QUORUM in one of two regions of equal size. */

@@ -16,6 +16,7 @@ import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
 import type { PlacedKey, Target } from '../plan.ts';
 import { satisfiesGroups } from '../region-quorum.ts';
+import { confirmGeneration, isGenerationDue } from './confirm-generation.ts';
 import { backgroundPlan, finalizeAll } from './final-ranks.ts';
 
 const maxInFlight = 100;
@@ -28,6 +29,8 @@ const marginUs = 1_000_000;
  *
  * A replica that holds a record never mints its write again. Once all primaries hold it, their joined state therefore
  * contains every attempt. The confirmation is stored together with that state.
+ *
+ * It also starts the confirmations of `confirm-generation`, so that a key has one at a time.
  */
 export class AttemptConfirmer {
   readonly #deps: Deps;
@@ -39,9 +42,12 @@ export class AttemptConfirmer {
 
   /** Starts a confirmation if the written cell needs one. A later write retries a failed one. */
   confirmIfDue(key: PlacedKey, cell: Cell): void {
+    const deps = this.#deps;
+    if (isGenerationDue(cell))
+      this.#start(key, () => confirmGeneration(deps, key, { plan: backgroundPlan(deps), cell }));
     const { outcomes } = cell;
     if (!outcomes) return;
-    const { clock } = this.#deps;
+    const { clock } = deps;
     // Regions that meet again can together exceed `maxOutcomes` with recent records, which must not be evicted.
     const untilUs = Math.floor(clock.nowMs() * 1_000) - (key.regions ? minRecordAgeUs : marginUs);
     const confirmation =
@@ -62,7 +68,7 @@ export class AttemptConfirmer {
     if (this.#inFlight.has(name) || this.#inFlight.size >= maxInFlight) return;
     this.#inFlight.add(name);
     const work = run()
-      .catch((error: unknown) => log.debug({ error }, 'could not confirm idempotency records'))
+      .catch((error: unknown) => log.debug({ error }, 'could not store a confirmation'))
       .finally(() => this.#inFlight.delete(name));
     hints.track(work);
   }

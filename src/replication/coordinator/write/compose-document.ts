@@ -1,4 +1,5 @@
 import {
+  emptyCell,
   join,
   ordinaryPart,
   pastOf,
@@ -13,18 +14,19 @@ import {
 } from '../../causality/cell.ts';
 import type { Dot } from '../../causality/dot.ts';
 import { nextCounter } from '../../causality/minting.ts';
-import { earliestAttemptUs } from '../../causality/record-retention.ts';
+import { earliestAttemptUs, generationId } from '../../causality/record-retention.ts';
 import { includes, withDot } from '../../causality/version-vector.ts';
 import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, cannot, StoreError } from '../../../base/errors.ts';
 import { childPath } from '../../../base/json/pointer.ts';
 import { memberTexts } from '../../../base/json/source.ts';
+import { subtotalsAfter } from '../../merging/counter-history.ts';
 import { counterTypesOf } from '../../merging/counter-limits.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
 import { withDuplicateAttempts } from '../../merging/duplicates.ts';
 import { applyEdits, editChars } from '../../merging/edit.ts';
-import { nextGeneration } from '../../merging/generations.ts';
+import { latestStart, nextGeneration } from '../../merging/generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from '../../merging/lifetime.ts';
 import { inWrittenOrder } from '../../merging/member-order.ts';
 import {
@@ -45,7 +47,7 @@ import {
 } from '../../merging/plain-document.ts';
 import { applyPut } from '../../merging/put.ts';
 import { nextRemovals } from '../../merging/removals.ts';
-import { CONSENSUS_ACTOR, encodeDocument } from '../../merging/stored-document.ts';
+import { encodeDocument } from '../../merging/stored-document.ts';
 import { versionOf, type Change, type DocumentSchema, type MergingChange } from './change.ts';
 import { mapInSteps } from '../../../base/runtime/steps.ts';
 import { finish, type Steps } from '../../../base/runtime/time-slices.ts';
@@ -53,6 +55,23 @@ import { withNewRoot, withWholeObjects } from '../../merging/renewal.ts';
 
 /** The minting replica lacks writes that the writer has seen, or holds state that only a quorum can confirm. */
 export class QuorumReadRequiredError extends Error {}
+
+/** Each subtotal adds about 30 bytes to every write of its record. */
+export const maxUnconfirmedIncrements = 2_200;
+
+/** An increment would exceed `maxUnconfirmedIncrements` in `cell`. Nothing was written. */
+export class UnconfirmedIncrementsError extends Error {
+  readonly cell: Cell;
+
+  constructor(cell: Cell) {
+    super('The record has too many unconfirmed increments.');
+    this.cell = cell;
+  }
+}
+
+export function confirmedUntilUs({ outcomes }: Cell): number {
+  return outcomes?.get(generationId)?.atUs ?? 0;
+}
 
 export type DocumentChange = Change & { readonly merging: MergingChange };
 
@@ -69,7 +88,7 @@ export function changeChars(cell: Cell, { value, merging }: Change): number {
 }
 
 /**
- * Applies a document change to a cell, or returns a BAD_USER_INPUT or `QuorumReadRequiredError` error.
+ * Applies a document change to a cell, or returns BAD_USER_INPUT or one of the two errors above.
  *
  * The new version contains and replaces all of the replica's versions. Siblings therefore come only from other
  * replicas, and are merged on read. `start` is the cell before this swap, so any version that it lacks is from the same
@@ -97,6 +116,9 @@ export function* documentOrError(
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
   const version = yield* versionOrError(joined, change, { dot, timesDot, ...mint });
   if (version instanceof Error) return version;
+  const unconfirmed = subtotalsAfter(version, confirmedUntilUs(joined));
+  if (unconfirmed.length > maxUnconfirmedIncrements && unconfirmed.includes(dot.counter))
+    return new UnconfirmedIncrementsError(join(mint.start, found ?? emptyCell));
   const batch = stored.siblings.filter((sibling) => !mint.start.siblings.includes(sibling));
   const overtook = batch.flatMap((sibling) => [...(sibling.overtook ?? []), sibling.writeId]);
   const counters = batch.flatMap((sibling) => [
@@ -192,6 +214,8 @@ function mustVerifyExpiry(cell: Cell, { merging }: DocumentChange, nowMs: number
 interface VersionMint {
   readonly dot: Dot;
   readonly timesDot?: Dot | undefined;
+  /** The minting replica's cell before this swap. A consensus write has none. */
+  readonly start?: Cell;
   readonly nowUs: number;
   readonly nowMs: number;
 }
@@ -275,8 +299,9 @@ export function* versionFromParts(
   mint: VersionMint,
 ): Steps<Sibling> {
   const { merging, value } = change;
-  const by = editContextOf(cell, change, mint.dot);
   const versions = versionsOf(cell);
+  const subtotals = merging.schema?.hasChosenId ? subtotalsOf(cell, versions, mint) : undefined;
+  const by = { ...editContextOf(cell, change, mint.dot), subtotals };
   const lifetime = lifetimeOf(versions, cell.outcomes);
   const document = yield* documentOf(versions, cell);
   const isEmpty =
@@ -325,9 +350,21 @@ function editContextOf(cell: Cell, change: DocumentChange, dot: Dot): EditContex
     hasRecord: (id) => cell.outcomes?.has(recordIdOf(id)) === true,
     attemptsFromUs:
       change.retryable && earliestAttemptUs(cell.outcomes, change.retryable.id, dot.counter),
-    // A round reads a majority, and so misses no creation.
-    keepsSubtotals: change.merging.schema?.hasChosenId && dot.actor !== CONSENSUS_ACTOR,
   };
+}
+
+/** A consensus write keeps none, because its round reads a majority and so misses no creation. */
+function subtotalsOf(
+  cell: Cell,
+  versions: readonly Sibling[],
+  { dot, start }: VersionMint,
+): EditContext['subtotals'] {
+  return (
+    start && {
+      confirmed: [confirmedUntilUs(cell), latestStart(versions)],
+      swapStartUs: start.context.get(dot.actor) ?? 0,
+    }
+  );
 }
 
 /** `created` is the dot of the write if it creates the record. */
