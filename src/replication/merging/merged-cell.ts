@@ -1,15 +1,16 @@
 import { unreplacedVersions, type Cell, type Sibling } from '../causality/cell.ts';
 import { compareDots, type Dot } from '../causality/dot.ts';
+import { resetOf } from './counter.ts';
 import type { MergingDocument, Part } from './document.ts';
 import { joinAttempts } from './duplicates.ts';
 import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.ts';
 import { formerEditRemover, withoutFormerRecords } from './generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { orderOf } from './member-order.ts';
-import { hasInexactLists } from './stored-document.ts';
+import { decodeDocument, hasInexactLists, ownDotOf } from './stored-document.ts';
 import { listNodes, textOf, viewOf } from './view.ts';
 import { resultOf } from '../../base/runtime/pauses.ts';
-import { forEachInSteps } from '../../base/runtime/steps.ts';
+import { forEachInSteps, groupInSteps } from '../../base/runtime/steps.ts';
 import type { Steps } from '../../base/runtime/time-slices.ts';
 import { withEarliestTimes } from './renewal.ts';
 
@@ -40,7 +41,18 @@ export function* documentOf(
     if (part.kind === 'taken') parts.push(part);
     else if (part.dot.counter >= restartedAtUs) parts.push(...(withoutFormer?.(part) ?? [part]));
   });
+  for (const version of versions)
+    if (version.writtenAtUs < restartedAtUs) yield* addResetsOf(version, parts);
   return { ...joined, parts };
+}
+
+/** Resets the counters of an expired version. A replica that missed its expiry has kept adding to the same totals. */
+function* addResetsOf(expired: Sibling, parts: Part[]): Steps<void> {
+  const dot = ownDotOf(expired);
+  const byPath = yield* groupInSteps((yield* decodeDocument(expired)).parts, ({ at }) => at);
+  yield* forEachInSteps(byPath, ([at, removed]) =>
+    parts.push(...resetOf({ at, dot }, removed, [])),
+  );
 }
 
 /** Estimates the size of the input of a merge. */
