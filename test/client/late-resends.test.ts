@@ -22,6 +22,17 @@ function misadjustClock(errorMs) {
   world.gateway.clock.aheadMs = -errorMs;
 }
 
+/** An older gateway ignores the request for the time. */
+function hideClusterTime() {
+  const { execute } = world.gateway;
+  world.gateway.execute = (tenant, request, ...rest) =>
+    execute(
+      tenant,
+      request.extensions?.quorate?.time ? { ...request, extensions: {} } : request,
+      ...rest,
+    );
+}
+
 /** Lets a gateway apply a write whose response is lost, and then goes offline. */
 async function loseResponse(write) {
   world.network.fate = (request) => isWrite(request) && { responseMs: 500 };
@@ -305,6 +316,62 @@ describe('a typed mutation that is resent after an hour', () => {
     });
   });
 
+  /** Each gets the stored text, and returns whether the next page reaches an older gateway. */
+  const undated = {
+    'an older gateway responds': (text) => [text, true],
+    'no gateway had reported the time': (text) => [text.replace(/(?<=SinceOnCluster":)\d+/, '0')],
+    'an earlier release stored it': (text) => [
+      text.replaceAll(/SinceOnCluster|(?<=")revision/g, 'Other'),
+    ],
+  };
+
+  describe.each([
+    ['an older gateway responds', 20],
+    ['no gateway had reported the time', 20],
+    ['an earlier release stored it', 40],
+  ])('after a fast clock was corrected without a page, if %s,', (cause, minutes) => {
+    test.each([
+      ['resends no vote that was counted', loseResponseAndEvents, 0],
+      ['resends a vote that never arrived', loseRequest, 1],
+    ])('%s', async (_name, fault, resent) => {
+      const [rows, tab] = [new Map(), { isClosed: false }];
+      const credential = () => (tab.isClosed ? undefined : world.token);
+      const client = await start({ credential, outbox: outboxOf(rows, tab) });
+      misadjustClock(18 * 60_000);
+      await finish(world.mutate(client, ...edit('b', 'first')));
+      await fault(() => world.mutate(client, ...vote('a')));
+      tab.isClosed = true;
+      client.stop();
+      const [row] = rows.values();
+      const [text, isOlder] = undated[cause](row.text);
+      row.text = text;
+      await pass(minutes * 60_000);
+      jest.setSystemTime(Date.now() - 18 * 60_000);
+      world.gateway.clock.aheadMs = 0;
+      if (isOlder) hideClusterTime();
+      world.network.isDown = false;
+      const sent = world.network.requests.length;
+      await finish(
+        world.mutate(world.connect({ outbox: outboxOf(rows, {}) }), ...edit('b', 'next')),
+      );
+      await pass();
+      const { task } = await world.run('ann', '{ task(id: "a") { votes } }');
+      const writes = world.network.requests.slice(sent).filter(isWrite);
+      expect([task.votes, rows.size, writes.length - 1]).toEqual([1, 0, resent]);
+    });
+  });
+
+  test('replaces no newer value if the clock was set back while the device slept', async () => {
+    const client = await start({ outbox: outboxOf(new Map(), {}) });
+    const { outcome } = await loseResponse(() => world.mutate(client, ...edit('a', 'mine')));
+    // The device's clock shows one minute of the twenty, and its monotonic clock none.
+    jest.setSystemTime(Date.now() + 60_000);
+    world.gateway.clock.aheadMs = 19 * 60_000;
+    await world.run('ann', ...edit('a', 'new'));
+    world.network.isDown = false;
+    expect([await finish(outcome), await titleOf('a')]).toEqual([unknown, 'new']);
+  });
+
   test.each([
     ['is applied by a page that shows nothing', (text) => text, 'mine'],
     [
@@ -398,4 +465,27 @@ test('a key that was created offline is saved after an hour', async () => {
   await finish(page.now.set('online'));
   const added = await world.open(client, () => useEntry('newest', 'new'));
   expect(await reconnectAfterAnHour(await writeOffline(() => added.now.set('mine')))).toBe(true);
+});
+
+test.each([
+  ['this release', (text) => text, 1],
+  ['an earlier release', (text) => text.replace('SinceOnCluster', 'Other'), 0],
+])('a late increment of an unread key that %s stored', async (_name, rewrite, added) => {
+  world = await createWorld(['merge']);
+  await world.put('merge', 'k', { n: 0 });
+  await pass(120_000);
+  const [rows, tab] = [new Map(), { isClosed: false }];
+  const credential = () => (tab.isClosed ? undefined : world.token);
+  const client = world.connect({ credential, outbox: outboxOf(rows, tab) });
+  const page = await world.open(client, () => useEntry('merge', 'k'));
+  const other = await world.open(client, () => useEntry('merge', 'other'));
+  await finish(other.now.set(1));
+  await loseRequest(() => page.now.update({ increment: { path: '/n', by: 1 } }));
+  tab.isClosed = true;
+  client.stop();
+  for (const row of rows.values()) row.text = rewrite(row.text).replaceAll('"revision"', '"x"');
+  await reconnectAfterAnHour({ outcome: Promise.resolve() });
+  await world.open(world.connect({ outbox: outboxOf(rows, {}) }), () => useEntry('merge', 'other'));
+  await pass(5_000);
+  expect([await world.versions('merge', 'k'), rows.size]).toEqual([[{ n: added }], 0]);
 });

@@ -101,6 +101,17 @@ describe('an outcome that cannot be learned', () => {
     expect([error.name, bank.sent('Transact').length]).toEqual(['UnknownOutcomeError', 1]);
   });
 
+  test('is reported in time although the clock was set back', async () => {
+    bank.world.network.fate = (request) => request.query.includes('Transact(') && lost;
+    const failure = bank.start(transfer, { timeoutMs: Infinity }).catch((error) => error);
+    await pass(1_000);
+    jest.setSystemTime(Date.now() - 3_600_000);
+    await pass(10 * 60_000);
+    const sent = bank.sent('Transact').length;
+    const error = await finish(failure);
+    expect([error.name, bank.sent('Transact').length]).toEqual(['UnknownOutcomeError', sent]);
+  });
+
   test('follows an abort during the commit', async () => {
     const controller = new AbortController();
     bank.commitsMeet({ responseMs: 5_000 });

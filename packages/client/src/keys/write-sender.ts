@@ -213,7 +213,9 @@ async function planLateRepeat(
   const { keyspace, key, seen } = write;
   const before = deps.keys.get(write).frozen?.state ?? seen.basis;
   const { revision } = (await reread(deps, write)).current;
-  if (isUnchanged(revision, write.revision ?? seen.basis?.revision, first)) return {};
+  const known = write.revision ?? seen.basis?.revision;
+  const mayCountTwice = first.isByDevice && known === undefined && write.edit.kind === 'changes';
+  if (!mayCountTwice && isUnchanged(revision, known, first)) return {};
   const deletes =
     mutation === 'delete' || (mutation === 'compareAndSet' && variables['value'] === undefined);
   const creates = !before?.exists && !deletes;

@@ -1,5 +1,6 @@
 import { ApolloLink, Observable } from '@apollo/client';
 import { CombinedGraphQLErrors } from '@apollo/client/errors';
+import { Stopwatch } from '../stopwatch.ts';
 import { isCustomMutation, isRepeatable, operationTypeOf } from './operation.ts';
 import {
   markTransportError,
@@ -21,7 +22,7 @@ export interface RetryLinkOptions extends RetryPolicyOptions {
 /** The part of an operation's context that lets the caller observe retries or make its own. */
 export interface RetryContext {
   readonly quorateOnRetry?: (error: unknown) => void;
-  /** No retry starts after this Unix time. */
+  /** No retry starts after this Unix time, nor once the device has slept or its clock was set. */
   readonly quorateRetryUntilMs?: number;
   readonly quorateSkipsRetries?: boolean;
 }
@@ -53,7 +54,9 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
     return new Observable<Result>((observer) => {
       let stop = (): void => {};
       let attempt = 0;
-      const { quorateRetryUntilMs: untilMs = Infinity } = operation.getContext() as RetryContext;
+      const { quorateRetryUntilMs: untilMs } = operation.getContext() as RetryContext;
+      const wait = new Stopwatch();
+      const isLate = () => untilMs !== undefined && (Date.now() > untilMs || wait.hasDrifted);
 
       const run = (): void => {
         attempt++;
@@ -65,7 +68,7 @@ export function retryLink(options: RetryLinkOptions = {}): ApolloLink {
           isAbandoned = true;
           stop();
           // A device can sleep until gateways have forgotten the idempotency key.
-          const timer = setTimeout(() => (Date.now() > untilMs ? giveUp() : run()), delayMs);
+          const timer = setTimeout(() => (isLate() ? giveUp() : run()), delayMs);
           stop = () => clearTimeout(timer);
         };
         const subscription = forward(operation).subscribe({

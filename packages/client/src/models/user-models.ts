@@ -205,21 +205,21 @@ export class UserModels implements PolicySource {
   }
 
   /**
-   * Reads a record's revision, which is undefined if the record is absent or hidden. It prefers one of the application's
-   * queries, because only those can be trusted documents.
+   * Reads a record's revision and some of its scalar fields. The result is empty if the record is absent or hidden. It
+   * prefers one of the application's queries, because only those can be trusted documents.
    */
-  async readRevision(model: Model, id: string): Promise<unknown> {
+  async readRevision(model: Model, id: string, fields: readonly string[]): Promise<Values> {
     const record = this.data.record(model.name, id);
     if (!this.siteOf(record)) {
       const query = parse(
-        `query QuorateRevision($id: ID!) { record: ${model.names.one}(id: $id) { _meta { revision } } }`,
+        `query QuorateRevision($id: ID!) { record: ${model.names.one}(id: $id) { ${fields.join(' ')} _meta { revision } } }`,
       );
       const { record: value } = membersOf(await this.transport.request(query, { id }));
-      return revisionOf(membersOf(value));
+      return membersOf(value);
     }
     const since = this.data.tick();
     await this.#engine.rereads.verify([record], since);
-    return record.verifiedAt >= since ? revisionOf(record.value) : undefined;
+    return record.verifiedAt >= since ? membersOf(record.value) : {};
   }
 
   /** Returns the levels at which the application reads a list, or a model by name. */

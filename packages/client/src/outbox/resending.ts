@@ -17,6 +17,8 @@ export interface FirstAttempt {
   readonly atMs: number;
   /** True if every deletion since then still has its tombstone, by which a gateway knows that a key was used. */
   readonly hasTombstones: boolean;
+  /** True if an earlier release stored only the device's time. If that clock was set back since, `atMs` is too late. */
+  readonly isByDevice: boolean;
 }
 
 /** Allows a late repeat. A gateway must refuse it if one of the `unused` keys has been written. */
@@ -31,7 +33,7 @@ class ExpiredKeyError extends Error {}
 
 export function expiredKeyError(): Error {
   return new ExpiredKeyError(
-    'No gateway has confirmed this write for 9 minutes. It may have been applied, so it was not retried. Check the current value before you write again.',
+    'No gateway has confirmed this write, and it may be too late for one to recognize a retry. It may have been applied, so it was not retried. Check the current value before you write again.',
   );
 }
 

@@ -2,6 +2,7 @@ import { hasCode } from '../errors.ts';
 import { extensionOf } from '../links/extension.ts';
 import { joinQuery } from '../links/join-operation.ts';
 import { clockMarginMs, type FirstAttempt } from '../outbox/resending.ts';
+import { Stopwatch } from '../stopwatch.ts';
 import { errorOf, firstOf, type Transport } from './transport.ts';
 
 interface Reading {
@@ -9,11 +10,8 @@ interface Reading {
   readonly clusterMs: number | undefined;
   readonly tombstoneGraceMs: number;
   readonly deviceMs: number;
-  readonly monotonicMs: number;
+  readonly age: Stopwatch;
 }
-
-/** If the device's two clocks drift apart by more, it has slept or its clock was set. */
-const maxDriftMs = 5_000;
 
 /** Follows the time by which gateways stamp writes, because the device's clock may be wrong by hours, or be set back. */
 export class ClusterClock {
@@ -27,19 +25,17 @@ export class ClusterClock {
 
   /** The cluster time, if it is known. It is never late, but is early if the device has slept since `synchronize`. */
   get nowMs(): number | undefined {
-    const { clusterMs, monotonicMs = 0 } = this.#latest ?? {};
-    return clusterMs && Math.floor(clusterMs + performance.now() - monotonicMs);
+    const latest = this.#latest;
+    return latest?.clusterMs && Math.floor(latest.clusterMs + latest.age.monotonicElapsedMs);
   }
 
   /** Asks a gateway for the time, unless the last response still holds. */
   async synchronize(): Promise<void> {
-    const { deviceMs = 0, monotonicMs = 0 } = this.#latest ?? {};
-    const driftMs = Date.now() - deviceMs - (performance.now() - monotonicMs);
-    if (!this.#latest || Math.abs(driftMs) > maxDriftMs) await this.#read();
+    if (!this.#latest || this.#latest.age.hasDrifted) await this.#read();
   }
 
   /** Converts a time of the device's clock. */
-  async dateAttempt(localMs: number): Promise<FirstAttempt> {
+  async dateAttempt(localMs: number): Promise<Omit<FirstAttempt, 'isByDevice'>> {
     const { clusterMs, deviceMs, tombstoneGraceMs } = await this.#read();
     const ageMs = deviceMs - localMs;
     return {
@@ -63,7 +59,7 @@ export class ClusterClock {
       clusterMs: typeof time === 'number' ? time : undefined,
       tombstoneGraceMs: Number(tombstoneGraceMs),
       deviceMs: Date.now(),
-      monotonicMs: performance.now(),
+      age: new Stopwatch(),
     });
   }
 }

@@ -23,7 +23,7 @@ export interface Queued {
   readonly createdAt: number;
   /** The start of the first attempt with an unknown outcome, in Unix milliseconds. */
   uncertainSince?: number | undefined;
-  /** `uncertainSince` in cluster time, or earlier. A write that an earlier release stored lacks it. */
+  /** `uncertainSince` in cluster time, or earlier; 0 if no gateway reported it. An earlier release did not store it. */
   uncertainSinceOnCluster?: number | undefined;
 }
 
@@ -182,10 +182,10 @@ export class Queue<Write extends Queued, Result> {
   async transmit<Response>(write: Write, request: Transmission<Response>): Promise<Response> {
     const wasUncertain = write.uncertainSince !== undefined;
     const since = (write.uncertainSince = this.#dateFirstAttempt(write));
-    if (!wasUncertain) write.uncertainSinceOnCluster = this.#clock.nowMs;
+    if (!wasUncertain) write.uncertainSinceOnCluster = this.#clock.nowMs ?? 0;
     const safeUntilMs = since + safeRetryMs;
     const extension =
-      Date.now() > safeUntilMs ? await this.#checkLateRepeat(request, since) : undefined;
+      Date.now() > safeUntilMs ? await this.#checkLateRepeat(write, request) : undefined;
     if (!(await this.save(write))) {
       this.#journal.release(write);
       throw new Error('Another tab has taken over or discarded this write.');
@@ -220,23 +220,28 @@ export class Queue<Write extends Queued, Result> {
     let waitedMs = 0;
     if (uncertainSince !== undefined) {
       const onDevice = nowMs - uncertainSince;
+      const clusterMs = this.#clock.nowMs;
+      const onCluster =
+        uncertainSinceOnCluster && clusterMs ? clusterMs - uncertainSinceOnCluster : undefined;
       const elsewhere =
         ticket?.monotonicSince === undefined
-          ? this.#waitOfRestored(uncertainSince, uncertainSinceOnCluster)
-          : Math.floor(monotonicMs - ticket.monotonicSince);
+          ? (onCluster ?? this.#waitOfUndated(write, uncertainSince))
+          : Math.max(onCluster ?? 0, Math.floor(monotonicMs - ticket.monotonicSince));
       waitedMs = Math.min(nowMs, Math.max(0, onDevice, elsewhere));
     }
     if (ticket) ticket.monotonicSince = monotonicMs - waitedMs;
     return nowMs - waitedMs;
   }
 
-  /** Returns how long a write from a closed page has waited, or Infinity if that is unknown. */
-  #waitOfRestored(sinceOnDevice: number, sinceOnCluster: number | undefined): number {
-    const { nowMs } = this.#clock;
-    if (sinceOnCluster !== undefined && nowMs !== undefined) return nowMs - sinceOnCluster;
-    // An earlier release of the client or the gateway has no cluster time. A clock that is slow now may have been set back.
-    if (Date.now() < sinceOnDevice - clockMarginMs) return Infinity;
-    return (nowMs ?? Date.now()) - sinceOnDevice;
+  /**
+   * Returns Infinity for a write from a closed page whose wait the cluster time does not show, so that it is checked.
+   * Only a write of an earlier release goes by the device's clock, because it lacks the revision that a check needs.
+   */
+  #waitOfUndated({ uncertainSinceOnCluster }: Write, sinceOnDevice: number): number {
+    const wasSetBack = Date.now() < sinceOnDevice - clockMarginMs;
+    if (uncertainSinceOnCluster !== undefined || wasSetBack) return Infinity;
+    // A clock that is slow now may have been set back too.
+    return (this.#clock.nowMs ?? Date.now()) - sinceOnDevice;
   }
 
   /**
@@ -244,11 +249,13 @@ export class Queue<Write extends Queued, Result> {
    * so that the write keeps waiting.
    */
   async #checkLateRepeat(
+    { uncertainSince = 0, uncertainSinceOnCluster }: Write,
     request: Transmission<unknown>,
-    uncertainSince: number,
   ): Promise<Extension | undefined> {
+    const isByDevice = uncertainSinceOnCluster === undefined;
+    const dating = this.#clock.dateAttempt(uncertainSince);
     const repeat = await this.#unlessRefused(
-      this.#clock.dateAttempt(uncertainSince).then((first) => request.planLateRepeat?.(first)),
+      dating.then((first) => request.planLateRepeat?.({ ...first, isByDevice })),
     );
     if (!repeat) throw expiredKeyError();
     return repeat.unused && { ...repeat };

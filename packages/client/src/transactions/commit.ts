@@ -8,6 +8,8 @@ import {
   retryAfterMsOf,
 } from '../links/retry-policy.ts';
 import { hasNetwork } from '../network.ts';
+import { safeRetryMs } from '../outbox/resending.ts';
+import { Stopwatch } from '../stopwatch.ts';
 import { prepareCacheUpdate } from './cache-update.ts';
 import type { Connection, Response } from './connection.ts';
 import {
@@ -19,8 +21,6 @@ import {
 } from './documents.ts';
 import { UnknownOutcomeError, type UncertainWrite } from './errors.ts';
 
-/** Gateways retain an idempotency key for ten minutes. */
-const safeRetryMs = 9 * 60_000;
 /** Applies to failures that wrote nothing, other than CONTENDED. */
 const maxFailures = 5;
 const backoff = { firstMs: 100, maxMs: 2_000 };
@@ -44,9 +44,9 @@ export async function commit(
   const attempts = new Attempts(connection, request);
   for (;;) {
     attempts.checkMaySend();
-    const sentAt = Date.now();
+    const sent = new Stopwatch();
     const response = await send(connection, request, ticket).catch((error: unknown) =>
-      attempts.waitAfter(error, sentAt),
+      attempts.waitAfter(error, sent),
     );
     if (!response) continue;
     await updateCache(response.data.transact.entries);
@@ -75,9 +75,10 @@ class Attempts {
   #count = 0;
   #failures = 0;
   #lastError: unknown;
-  /** The time at which the first attempt with an unknown outcome was sent. */
-  #uncertainSince: number | undefined;
-  #resendUntil = 0;
+  /** Started when the first attempt with an unknown outcome was sent. */
+  #uncertain: Stopwatch | undefined;
+  /** The reading of `#uncertain` after which no attempt is scheduled. */
+  #resendUntilMs = 0;
   #write: UncertainWrite | undefined;
 
   constructor(connection: Connection, request: Required<TransactRequest>) {
@@ -89,17 +90,16 @@ class Attempts {
   checkMaySend(): void {
     const { signal } = this.#connection;
     if (signal?.aborted) throw this.#finalError(signal.reason);
-    if (Date.now() - (this.#uncertainSince ?? Infinity) > safeRetryMs)
-      throw this.#finalError(this.#lastError);
+    if ((this.#uncertain?.elapsedMs ?? 0) > safeRetryMs) throw this.#finalError(this.#lastError);
   }
 
   /** Waits until the next attempt is due, or throws if there is none. */
-  async waitAfter(error: unknown, sentAt: number): Promise<undefined> {
+  async waitAfter(error: unknown, sent: Stopwatch): Promise<undefined> {
     this.#lastError = error;
     this.#write ??= uncertainWriteOf(error);
-    if (this.#uncertainSince === undefined && mayHaveApplied(error)) {
-      this.#uncertainSince = sentAt;
-      this.#resendUntil = Date.now() + this.#connection.timeoutMs;
+    if (!this.#uncertain && mayHaveApplied(error)) {
+      this.#uncertain = sent;
+      this.#resendUntilMs = sent.elapsedMs + this.#connection.timeoutMs;
     }
     if (!hasCode(error, 'CONTENDED')) this.#failures++;
     const delayMs = retryAfterMsOf(error) + withJitter(backoffMs(this.#count++, backoff));
@@ -112,13 +112,13 @@ class Attempts {
   }
 
   #hasAttemptAfter(delayMs: number): boolean {
-    if (this.#uncertainSince !== undefined) return Date.now() + delayMs < this.#resendUntil;
+    if (this.#uncertain) return this.#uncertain.elapsedMs + delayMs < this.#resendUntilMs;
     return this.#failures < maxFailures && this.#connection.hasTimeFor(delayMs);
   }
 
   /** After an uncertain attempt, even a final rejection says nothing about that attempt. */
   #finalError(error: unknown): unknown {
-    if (this.#uncertainSince === undefined) return error;
+    if (!this.#uncertain) return error;
     return new UnknownOutcomeError(this.#request, this.#write, asError(error));
   }
 }

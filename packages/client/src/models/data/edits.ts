@@ -286,7 +286,7 @@ function latest(stored: unknown, madeAt: string | undefined): unknown {
 }
 
 /** Returns the names of the counters that an edit increments. */
-function countersOf(model: Model | undefined, { kind, input }: RecordEdit): string[] {
+export function countersOf(model: Model | undefined, { kind, input }: RecordEdit): string[] {
   if (kind === 'create') return [];
   const fields = model?.shape.fields ?? [];
   const given = underAllNames(fields, input);

@@ -6,8 +6,9 @@ import {
   type FirstAttempt,
   type LateRepeat,
 } from '../../outbox/resending.ts';
-import type { RecordEdit } from '../data/edits.ts';
-import { keyspaceOf } from '../schema/catalog.ts';
+import { sameJson } from '../../sync/json.ts';
+import { countersOf, type RecordEdit } from '../data/edits.ts';
+import { keyspaceOf, revisionOf } from '../schema/catalog.ts';
 import type { UserModels } from '../user-models.ts';
 import type { PendingMutation } from './pending-mutation.ts';
 
@@ -34,11 +35,18 @@ export async function planLateRepeat(
       if (Date.now() - createdAt < creationRetryMs) continue;
       return undefined;
     }
-    const revision = await models.readRevision(model, id).catch((error: unknown) => {
+    // The device's time alone must not decide that an increment is missing.
+    const counters = first.isByDevice ? countersOf(model, edit) : [];
+    const record = await models.readRevision(model, id, counters).catch((error: unknown) => {
       // A user may be unable to read what they create.
       if (kind !== 'create' || isTemporaryFailure(error, identity)) throw error;
     });
-    if (isUnchanged(revision, edit.revision, first)) continue;
+    const revision = revisionOf(record);
+    const isUncounted = counters.every((name) => {
+      const before = edit.counters?.[name];
+      return before !== undefined && sameJson(record?.[name], before);
+    });
+    if (isUncounted && isUnchanged(revision, edit.revision, first)) continue;
     if (revision !== undefined || !first.hasTombstones || !startsWithCreation(edits, edit))
       return undefined;
     // A read does not show deletions, so the gateway has to check.
