@@ -295,6 +295,29 @@ const ignoringUnusedKeys = overriding((store) => ({
     store.put(caller, args, options, { ...scope, unusedKeys: undefined }),
 }));
 
+/** Keeps only the latest subtotals of a counter, whether or not they are confirmed. */
+function droppingSubtotals(): Defects {
+  const shorten = ({ parts, ...version }) => {
+    const more = parts?.more?.map((part) =>
+      part.plainSums ? { ...part, plainSums: part.plainSums.slice(-11) } : part,
+    );
+    return { ...version, ...(parts && { parts: more ? { ...parts, more } : parts }) };
+  };
+  return {
+    link: (link) =>
+      withOverrides(link, {
+        swap(ref, request, options) {
+          const next = { ...request.next, siblings: request.next.siblings.map(shorten) };
+          return link.swap(
+            ref,
+            ref.storageName === 'Topic' ? { ...request, next } : request,
+            options,
+          );
+        },
+      }),
+  };
+}
+
 const scenario = 'application';
 
 export const applicationControls: readonly Control[] = [
@@ -384,6 +407,11 @@ export const applicationControls: readonly Control[] = [
     name: 'a late creation ignores a tombstone',
     ...{ scenario, violation: /^a late creation undid a deletion/ },
     defects: ignoringUnusedKeys,
+  },
+  {
+    name: 'a replica drops unconfirmed subtotals',
+    ...{ scenario, violation: /^a reused ID has/ },
+    defects: droppingSubtotals,
   },
   {
     name: 'triggers do not scan after a gap in the logs',

@@ -19,6 +19,7 @@ import { crossRetries, raceCascade, strandMove, trimUnreadLogs } from './episode
 import { resendLateCreations } from './late-creations.ts';
 import { openLivePage } from './live-page.ts';
 import { addKeepsake, importOf, readInEveryWay, repeatWrite, work } from './operations.ts';
+import { reuseCountedId } from './reused-id.ts';
 import type { Stage } from './schema.ts';
 import { SimulatedDriver, tenant } from './simulated-driver.ts';
 import { Team } from './team.ts';
@@ -62,7 +63,7 @@ export const application: Scenario = {
   name: 'application',
   guarantee: 'a typed application loses and leaks nothing',
   checker:
-    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers; a revert finds the deleted records; a late creation undoes no deletion',
+    'records are valid; acknowledged writes are visible; children follow their parents; nothing hidden is shown; queries take each match once; a derived ID has one record; last states reach their triggers; a revert finds the deleted records; a late creation undoes no deletion; a reused ID has only its later increments',
   setting: {
     weather: { loss: 0.005, tail: 0.05, nearMs: 6, farMs: 100, duplicate: 0.02 },
     requestMs: 600,
@@ -91,6 +92,8 @@ export const application: Scenario = {
     if (world.admit()) await undoDeletion(applicationOf(world), world);
     await recover(world);
     if (world.admit()) await resendLateCreations(applicationOf(world), world);
+    await recover(world);
+    if (world.admit()) await reuseCountedId(applicationOf(world), world);
   },
   check(world) {
     const { app, purged } = runs.get(world)!;

@@ -48,7 +48,7 @@ function memberRules(boardOf: (record: string) => string): string {
 /**
  * A board has tasks, which have comments, and pins, which outlive it. A record's owner can always use it, at any level.
  * So can the members of its board, whose changes to a task or a pin need consensus, because those can move.
- * Cards, marks and notes belong to no board; see `cards.ts`, `marks.ts` and `late-creations.ts`.
+ * Cards, marks, notes and topics belong to no board; see `cards.ts`, `marks.ts`, `late-creations.ts` and `reused-id.ts`.
  */
 export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const { minimumWriteLevel, regions, draftField, isScaled } = options;
@@ -63,6 +63,10 @@ export function schemaAt(stage: Stage, options: SchemaOptions): string {
   const note = `type Note ${model()} @allow(to: [CREATE], when: "newValue.ownerId == auth.sub") {
       id: ID!
       ownerId: ID! @immutable
+    }
+    type Topic @model(minimumWriteLevel: ONE${placement}) {
+      id: ID!
+      votes: Int! @counter
     }`;
   return `
     type Board ${model()}
