@@ -213,9 +213,7 @@ async function planLateRepeat(
   const { keyspace, key, seen } = write;
   const before = deps.keys.get(write).frozen?.state ?? seen.basis;
   const { revision } = (await reread(deps, write)).current;
-  const known = write.revision ?? seen.basis?.revision;
-  const mayCountTwice = first.isByDevice && known === undefined && write.edit.kind === 'changes';
-  if (!mayCountTwice && isUnchanged(revision, known, first)) return {};
+  if (isKeyUnchanged(write, revision, first)) return {};
   const deletes =
     mutation === 'delete' || (mutation === 'compareAndSet' && variables['value'] === undefined);
   const creates = !before?.exists && !deletes;
@@ -223,6 +221,13 @@ async function planLateRepeat(
   return creates && isZeroRevision(revision) && first.hasTombstones
     ? { unused: { [keyspace]: [key] } }
     : undefined;
+}
+
+/** The device's time alone must not decide that an increment is missing. */
+function isKeyUnchanged(write: PendingWrite, revision: string, first: FirstAttempt): boolean {
+  const known = write.revision ?? write.seen.basis?.revision;
+  if (known === undefined && first.isByDevice && write.edit.kind === 'changes') return false;
+  return isUnchanged(revision, known, first);
 }
 
 /** Reads a write's key at the regional level that the application uses, or else at the default level. */

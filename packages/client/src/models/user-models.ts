@@ -25,13 +25,7 @@ import { selectedFields, type Request, type Selected } from './documents/selecti
 import { ModelDemand } from './live/demand.ts';
 import { ModelSource } from './live/model-source.ts';
 import { pathToRecord, type Site } from './live/parts.ts';
-import {
-  membersOf,
-  revisionOf,
-  type Model,
-  type ModelCatalog,
-  type Values,
-} from './schema/catalog.ts';
+import { membersOf, type Model, type ModelCatalog, type Values } from './schema/catalog.ts';
 import { rootListOf, specOf, type ListSpec, type ModelList } from './schema/list-spec.ts';
 import { toCurrentForm } from './schema/stored-forms.ts';
 

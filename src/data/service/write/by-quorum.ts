@@ -26,6 +26,7 @@ import { stampFor, writeLww } from '../../../replication/coordinator/write/write
 import {
   write as mintAndForward,
   type ReplicatedWrite,
+  type WriteRequest,
 } from '../../../replication/coordinator/write/write.ts';
 import { StoreError } from '../../../base/errors.ts';
 import { findChanged } from '../../../base/json/equal.ts';
@@ -524,12 +525,8 @@ async function writeDocument(
   let hasReadMajority = isOnQuorum && current !== undefined;
   for (let next = change; ;) {
     try {
-      return await mintAndForward(deps, key, { plan, change: next });
+      return await mintConfirmed(deps, key, { plan, change: next });
     } catch (error) {
-      if (error instanceof UnconfirmedIncrementsError) {
-        next = withKnownState(next, await confirmForWrite(deps, key, { plan, cell: error.cell }));
-        continue;
-      }
       // The minting replica may have missed the record's creation.
       const mayExist =
         !hasReadMajority && error instanceof StoreError && error.code === 'NOT_FOUND';
@@ -548,6 +545,19 @@ async function writeDocument(
       next = { ...next, seen: { ...next.seen, context: new Map() } };
     }
   }
+}
+
+/** Like `mintAndForward`, but confirms the record's increments if the background has not done so in time. */
+function mintConfirmed(
+  deps: Deps,
+  key: PlacedKey,
+  { plan, change }: WriteRequest,
+): Promise<ReplicatedWrite> {
+  return mintAndForward(deps, key, { plan, change }).catch(async (error: unknown) => {
+    if (!(error instanceof UnconfirmedIncrementsError)) throw error;
+    const confirmed = await confirmForWrite(deps, key, { plan, cell: error.cell });
+    return mintConfirmed(deps, key, { plan, change: withKnownState(change, confirmed) });
+  });
 }
 
 function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {

@@ -300,7 +300,7 @@ export function* versionFromParts(
 ): Steps<Sibling> {
   const { merging, value } = change;
   const versions = versionsOf(cell);
-  const subtotals = merging.schema?.hasChosenId ? subtotalsOf(cell, versions, mint) : undefined;
+  const subtotals = subtotalsOf(cell, change, mint);
   const by = { ...editContextOf(cell, change, mint.dot), subtotals };
   const lifetime = lifetimeOf(versions, cell.outcomes);
   const document = yield* documentOf(versions, cell);
@@ -356,15 +356,14 @@ function editContextOf(cell: Cell, change: DocumentChange, dot: Dot): EditContex
 /** A consensus write keeps none, because its round reads a majority and so misses no creation. */
 function subtotalsOf(
   cell: Cell,
-  versions: readonly Sibling[],
+  { merging }: DocumentChange,
   { dot, start }: VersionMint,
 ): EditContext['subtotals'] {
-  return (
-    start && {
-      confirmed: [confirmedUntilUs(cell), latestStart(versions)],
-      swapStartUs: start.context.get(dot.actor) ?? 0,
-    }
-  );
+  if (!start || !merging.schema?.hasChosenId) return undefined;
+  return {
+    confirmed: [confirmedUntilUs(cell), latestStart(versionsOf(cell))],
+    swapStartUs: start.context.get(dot.actor) ?? 0,
+  };
 }
 
 /** `created` is the dot of the write if it creates the record. */
