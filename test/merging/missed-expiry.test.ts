@@ -9,15 +9,15 @@ import { edit } from './world.ts';
 test('a replica that missed an expiry brings back no increment that its write had seen', () => {
   const step = fc.record({ at: fc.nat(2), hasKey: fc.boolean(), hears: fc.option(fc.nat(2)) });
   const steps = fc.array(step, { maxLength: 8 });
-  const property = fc.property(steps, steps, (before, after) => {
+  const property = fc.property(steps, fc.boolean(), steps, (before, isEdited, after) => {
     const cells = [emptyCell, emptyCell, emptyCell];
     let nowMs = 1;
-    function add(at, amount, { hasKey = false, expiresAtMs = undefined } = {}) {
+    function add(at, amount, { hasKey = false, expiresAtMs = undefined, path = '/n' } = {}) {
       const id = `retryable-${(nowMs += 1)}`;
       const change = {
         ...{ writeId: id, value: null, seen: seenNothing, expiresAtMs },
         retryable: hasKey ? { id, fingerprint: '' } : undefined,
-        merging: { edits: [edit('increment', '/n', amount)], maxValueBytes: 1e6, keyspace: 'k' },
+        merging: { edits: [edit('increment', path, amount)], maxValueBytes: 1e6, keyspace: 'k' },
       };
       const clocks = { clock: { nowMs: () => nowMs }, hybridClock: { tick: () => nowMs * 1_000 } };
       const site = { incarnation: `r${at}`, ...clocks };
@@ -29,12 +29,16 @@ test('a replica that missed an expiry brings back no increment that its write ha
     for (const { at, hasKey } of [{ at: 1, hasKey: false }, ...before]) add(at, 1_000, { hasKey });
     cells.fill(joinAll());
     add(0, 1_000, { expiresAtMs: 50 });
+    if (isEdited) {
+      cells[2] = join(cells[2], cells[0]);
+      add(2, 1, { path: '/other' });
+    }
     nowMs = 100;
     for (const [index, { at, hasKey, hears }] of after.entries()) {
       cells[at] = join(cells[at], cells[hears ?? at]);
       add(at, 1, { hasKey });
-      expect(JSON.parse(mergedVersions(joinAll(), nowMs)[0].value)).toEqual({ n: index + 1 });
+      expect(JSON.parse(mergedVersions(joinAll(), nowMs)[0].value).n).toBe(index + 1);
     }
   });
-  fc.assert(property, { numRuns: 500 });
+  fc.assert(property, { numRuns: 1_000 });
 });

@@ -42,19 +42,17 @@ function openReplicas() {
     if (next instanceof Error) throw next;
     // Without its idempotency record, the next update moves the increment into the total.
     const recorded = withIdempotencyRecord(next, change, nowUs, [actor, next.context.get(actor)]);
-    const outcomes = [...(recorded.outcomes ?? [])].filter(([name]) => name === generationId);
+    const outcomes = [...(recorded.outcomes ?? [])].filter(([name]) => name !== id);
     cells[at] = { ...recorded, outcomes: new Map(outcomes) };
   }
   mint(0, 'create', { value: '{"likes":0}' });
   cells.fill(cells[0]);
   return {
     cells,
-    /** Does nothing if the replica lacks the latest creation, as a gateway would find. */
+    /** Gives a replica the confirmation alone, although it may lack the record that was confirmed. */
     confirm(at, { missesCreation = false } = {}) {
-      if (latestStart(cells[at].siblings) < latestStart(cells[0].siblings) && !missesCreation)
-        return;
-      const confirmation = createConfirmation(latestUs(cells[at].context));
-      cells[at] = withOutcome(cells[at], generationId, confirmation);
+      const id = generationId(latestStart(cells[missesCreation ? at : 0].siblings));
+      cells[at] = withOutcome(cells[at], id, createConfirmation(latestUs(cells[at].context)));
     },
     add: (at, amount, hasKey = false) =>
       mint(at, 'update', { edits: [edit('increment', '/likes', amount)], hasKey }),

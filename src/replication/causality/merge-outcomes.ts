@@ -5,7 +5,7 @@ import {
   type OutcomeRecord,
   type Outcomes,
 } from './outcomes.ts';
-import { expiredRecords, isConfirmation } from './record-retention.ts';
+import { expiredRecords, isTimeMark } from './record-retention.ts';
 
 /**
  * Merges two sets of records and drops the expired ones.
@@ -20,7 +20,7 @@ export function mergeOutcomes(a: Outcomes, b: Outcomes, latestUs: number): Outco
   let merged: Map<string, OutcomeRecord> | undefined;
   for (const [id, record] of smaller) {
     const other = larger.get(id);
-    const joined = other ? (isConfirmation(id) ? laterRecord : joinRecords)(other, record) : record;
+    const joined = other ? (isTimeMark(id) ? laterRecord : joinRecords)(other, record) : record;
     if (joined !== other) (merged ??= new Map(larger)).set(id, joined);
   }
   const all = merged ?? larger;

@@ -43,11 +43,21 @@ export const confirmationId = 'confirmed';
 /** Like `confirmationId`, for the time up to which records are shared. */
 export const sharingId = 'shared';
 
-/** Like `confirmationId`, for the time up to which no other record had taken the ID. See merging/counter-history. */
-export const generationId = 'generation';
-
 export function isConfirmation(id: string): boolean {
-  return id === confirmationId || id === sharingId || id === generationId;
+  return id === confirmationId || id === sharingId;
+}
+
+/**
+ * The ID of the record that carries a `Confirmed` to the key's next write (see merging/counter-history). It expires like
+ * an idempotency record, but is not trimmed.
+ */
+export function generationId(startedAtUs: number): string {
+  return `generation ${startedAtUs}`;
+}
+
+/** Reports whether the later of two records with this ID wins. */
+export function isTimeMark(id: string): boolean {
+  return isConfirmation(id) || id.startsWith('generation ');
 }
 
 type Entry = readonly [id: string, record: OutcomeRecord];
@@ -79,7 +89,7 @@ export function expiredRecords(outcomes: Outcomes, latestUs: number): readonly s
 
 /**
  * Returns the cell without its idempotency records up to `upToUs`, or the cell itself if it has none. Records with
- * several attempts stay, so readers see no difference. Their confirmations go with the last one.
+ * several attempts stay, so readers see no difference. Confirmations go with the last record.
  *
  * The result may be stored only if those writes have no undiscovered attempt.
  */
@@ -95,9 +105,7 @@ export function withoutRecordsUpTo<C extends { readonly outcomes?: Outcomes }>(
   );
   if (others.length === (outcomes?.size ?? 0)) return cell;
   const hasRecords = others.some(([, record]) => isIdempotencyRecord(record));
-  const kept = hasRecords
-    ? others
-    : others.filter(([id]) => id !== confirmationId && id !== sharingId);
+  const kept = hasRecords ? others : others.filter(([id]) => !isConfirmation(id));
   return kept.length > 0 ? { ...cell, outcomes: new Map(kept) } : rest;
 }
 

@@ -20,26 +20,36 @@ export function withSubtotal(
 
 /** Of the confirmed subtotals, keeps only the last of each kind. A creation that this total misses comes after them. */
 export function withoutConfirmedSubtotals(total: Total, confirmed: Confirmed): Total {
-  const trim = (history: readonly Subtotal[] | undefined) => {
-    const last = history?.findLastIndex(([counter]) => counter <= confirmed[0]) ?? 0;
-    return last > 0 ? history?.slice(last) : undefined;
-  };
-  const [plainSums, foldedSums] = [trim(total.plainSums), trim(total.foldedSums)];
-  if (!plainSums && !foldedSums) return total;
+  const { plainSums, foldedSums, confirmed: [earlierUs] = [0] } = total;
+  const [atUs] = confirmed;
+  const isCovered = ([counter]: Subtotal): boolean => counter > earlierUs && counter <= atUs;
+  if (!plainSums?.some(isCovered) && !foldedSums?.some(isCovered)) return total;
+  const trim = (history: readonly Subtotal[]) =>
+    history.slice(
+      Math.max(
+        0,
+        history.findLastIndex(([counter]) => counter <= atUs),
+      ),
+    );
   return {
     ...total,
-    ...(plainSums && { plainSums }),
-    ...(foldedSums && { foldedSums }),
+    ...(plainSums && { plainSums: trim(plainSums) }),
+    ...(foldedSums && { foldedSums: trim(foldedSums) }),
     confirmed,
   };
 }
 
-/** Returns the dot counters of a version's subtotals after a time, once for each counter that they changed. */
-export function subtotalsAfter({ parts }: Sibling, timeUs: number): readonly number[] {
+/** Returns the dot counters of a version's unconfirmed subtotals of these kinds, once for each counter. */
+export function unconfirmedSubtotals(
+  { parts }: Sibling,
+  kinds: readonly ('plainSums' | 'foldedSums')[],
+): readonly number[] {
   const counters: number[] = [];
-  for (const { plainSums, foldedSums } of (parts?.more ?? []) as readonly Partial<Total>[]) {
-    for (const [counter] of plainSums ?? []) if (counter > timeUs) counters.push(counter);
-    for (const [counter] of foldedSums ?? []) if (counter > timeUs) counters.push(counter);
+  for (const part of (parts?.more ?? []) as readonly Partial<Total>[]) {
+    if (part.kind !== 'total') continue;
+    for (const kind of kinds)
+      for (const [counter] of part[kind] ?? [])
+        if (counter > (part.confirmed?.[0] ?? 0)) counters.push(counter);
   }
   return counters;
 }

@@ -7,7 +7,7 @@ import { fingerprintDocument, type DocumentFingerprints } from './fingerprints.t
 import { formerEditRemover, withoutFormerRecords } from './generations.ts';
 import { isDeletedOrExpired, lifetimeOf, type Lifetime } from './lifetime.ts';
 import { orderOf } from './member-order.ts';
-import { decodeDocument, hasInexactLists, ownDotOf } from './stored-document.ts';
+import { hasInexactLists } from './stored-document.ts';
 import { listNodes, textOf, viewOf } from './view.ts';
 import { resultOf } from '../../base/runtime/pauses.ts';
 import { forEachInSteps, groupInSteps } from '../../base/runtime/steps.ts';
@@ -27,9 +27,13 @@ export function versionsOf(cell: Cell): readonly Sibling[] {
       );
 }
 
+const noDot: Dot = { actor: '', counter: 0 };
+
+/** A write passes its own dot as `resetDot`, because a join would drop a part under a dot that others have seen. */
 export function* documentOf(
   versions: readonly Sibling[],
   { outcomes }: Pick<Cell, 'outcomes'> = {},
+  resetDot = noDot,
 ): Steps<MergingDocument> {
   const joined = yield* withEarliestTimes(yield* joinAttempts(versions, outcomes), versions);
   const { restartedAtUs } = lifetimeOf(versions, outcomes);
@@ -41,18 +45,19 @@ export function* documentOf(
     if (part.kind === 'taken') parts.push(part);
     else if (part.dot.counter >= restartedAtUs) parts.push(...(withoutFormer?.(part) ?? [part]));
   });
-  for (const version of versions)
-    if (version.writtenAtUs < restartedAtUs) yield* addResetsOf(version, parts);
-  return { ...joined, parts };
+  const expired = versions.filter(({ writtenAtUs }) => writtenAtUs < restartedAtUs);
+  return { ...joined, parts: [...parts, ...(yield* resetsOf(expired, resetDot))] };
 }
 
-/** Resets the counters of an expired version. A replica that missed its expiry has kept adding to the same totals. */
-function* addResetsOf(expired: Sibling, parts: Part[]): Steps<void> {
-  const dot = ownDotOf(expired);
-  const byPath = yield* groupInSteps((yield* decodeDocument(expired)).parts, ({ at }) => at);
-  yield* forEachInSteps(byPath, ([at, removed]) =>
-    parts.push(...resetOf({ at, dot }, removed, [])),
-  );
+/** Resets the counters of expired versions. A replica that missed their expiry has kept adding to the same totals. */
+function* resetsOf(expired: readonly Sibling[], dot: Dot): Steps<readonly Part[]> {
+  const { parts } = yield* joinAttempts(expired, undefined);
+  const resets: Part[] = [];
+  yield* forEachInSteps(yield* groupInSteps(parts, ({ at }) => at), ([at, removed]) => {
+    // `resetOf` leaves out the total of its own actor, which may be that replica.
+    for (const reset of resetOf({ at, dot: noDot }, removed, [])) resets.push({ ...reset, dot });
+  });
+  return resets;
 }
 
 /** Estimates the size of the input of a merge. */

@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Mirrors } from '../../../src/app/assembly/mirrors.ts';
 import { targetFor } from '../../../src/data/schemas/pushes/model-state.ts';
-import { subtotalsAfter } from '../../../src/replication/merging/counter-history.ts';
 import { compile } from '../../graphql/models/support.ts';
 import { me } from '../../support/bench.ts';
 import { RegionBench } from '../../support/region-bench.ts';
@@ -69,11 +68,12 @@ async function open(sizes = { eu: 3, us: 2 }) {
       const { entry } = await bench.run(bench.store('eu').get(me, at, { level: 'ALL' }));
       return JSON.parse(entry.live[0].value).c0;
     },
-    /** The largest number of subtotals in a version. */
+    /** The largest number of subtotals in a total. */
     subtotals() {
       const rows = bench.replicas.flatMap(({ inner }) => [...inner.snapshot()]);
       const versions = rows.flatMap(([, { cell }]) => cell.siblings);
-      return Math.max(...versions.map((version) => subtotalsAfter(version, 0).length));
+      const totals = versions.flatMap(({ parts }) => parts?.more ?? []);
+      return Math.max(...totals.map(({ plainSums = [] }) => plainSums.length));
     },
   };
 }
@@ -114,6 +114,24 @@ test.each([
   expect(await count()).toBe(150);
 });
 
+test('a quiet counter keeps few subtotals although each write has a new gateway', async () => {
+  const { bench, add, count, subtotals } = await open();
+  for (let nth = 0; nth < 40; nth += 1) {
+    bench.gateways.set('us', bench.createGateway('us'));
+    await add(1, 1);
+    await bench.clock.advance(2_000);
+  }
+  expect([await count(), subtotals() < 15]).toEqual([40, true]);
+});
+
+test('a busy counter is confirmed without a swap of its own', async () => {
+  const { bench, add } = await open();
+  await add(40, 1);
+  const rows = bench.replicas.flatMap(({ inner }) => [...inner.snapshot()]);
+  const records = rows.flatMap(([, { cell }]) => [...(cell.outcomes?.keys() ?? [])]);
+  expect(records.filter((id) => id.startsWith('generation'))).toEqual([]);
+});
+
 test('concurrent increments share a subtotal', async () => {
   const { addTogether, count, subtotals } = await open();
   await addTogether(30);
@@ -123,6 +141,7 @@ test('concurrent increments share a subtotal', async () => {
 describe('at the limit of increments in a region that is cut off,', () => {
   async function reachLimit() {
     const site = await open();
+    await site.add(20, 0, { names: counters });
     site.bench.isolated.add('us');
     await site.add(updatesInLimit - 4, 1_000, { names: counters });
     return site;

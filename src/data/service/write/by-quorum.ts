@@ -130,7 +130,7 @@ function checkNotRaised({ keyspace, change }: PreparedWrite, { raisedBy }: Route
 }
 
 async function checkAndStore(
-  deps: Deps,
+  deps: QuorumDeps,
   write: PreparedWrite,
   route: Route,
   states: PriorStates,
@@ -197,7 +197,7 @@ function withSameFixedFields(write: PreparedWrite, checked: Entry): PreparedWrit
 
 /** Stores an update only if its record exists. */
 function storeIfPresent(
-  deps: Deps,
+  deps: QuorumDeps,
   write: PreparedWrite,
   route: Route,
   states: PriorStates,
@@ -243,7 +243,7 @@ interface PriorStates {
 }
 
 async function store(
-  deps: Deps,
+  deps: QuorumDeps,
   write: PreparedWrite,
   { via, plan }: Route,
   states: PriorStates,
@@ -260,6 +260,7 @@ async function store(
     change = { ...change, parentState: await findParentState(deps, write, current) };
   if (change.merging) {
     const known = withoutUnchosen(current, majorityCell);
+    change = withConfirmed(change, deps.confirmer.generationOf(key));
     return writeDocument(deps, { key, plan, change, current: known, replaced });
   }
   const refusal = replaced && change.checkCell?.(replaced);
@@ -555,9 +556,14 @@ function mintConfirmed(
 ): Promise<ReplicatedWrite> {
   return mintAndForward(deps, key, { plan, change }).catch(async (error: unknown) => {
     if (!(error instanceof UnconfirmedIncrementsError)) throw error;
-    const confirmed = await confirmForWrite(deps, key, { plan, cell: error.cell });
-    return mintConfirmed(deps, key, { plan, change: withKnownState(change, confirmed) });
+    const { confirmed, found } = await confirmForWrite(deps, key, { plan, cell: error.cell });
+    const known = found ? withKnownState(change, found) : change;
+    return mintConfirmed(deps, key, { plan, change: withConfirmed(known, confirmed) });
   });
+}
+
+function withConfirmed(change: Change, confirmed: MergingChange['confirmed']): Change {
+  return confirmed ? { ...change, ...extendMerging(change, { confirmed }) } : change;
 }
 
 function isOnAnyQuorum(key: PlacedKey, plan: Plan): boolean {

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { emptyCell, ordinaryPart, withOutcome, type Cell } from '../../causality/cell.ts';
 import { noOutcomes, type Outcomes } from '../../causality/outcomes.ts';
 import {
@@ -10,6 +11,7 @@ import {
   unconfirmedRecords,
   unsharedRecords,
 } from '../../causality/record-retention.ts';
+import type { Confirmed } from '../../merging/document.ts';
 import { joinInto } from '../../repair/join-into.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
@@ -20,6 +22,7 @@ import { confirmGeneration, isGenerationDue } from './confirm-generation.ts';
 import { backgroundPlan, finalizeAll } from './final-ranks.ts';
 
 const maxInFlight = 100;
+const maxGenerations = 1_000;
 const timeoutMs = 4_000;
 /** Records younger than this stay unconfirmed, because another gateway's clock may be behind. */
 const marginUs = 1_000_000;
@@ -30,11 +33,12 @@ const marginUs = 1_000_000;
  * A replica that holds a record never mints its write again. Once all primaries hold it, their joined state therefore
  * contains every attempt. The confirmation is stored together with that state.
  *
- * It also starts the confirmations of `confirm-generation`, so that a key has one at a time.
+ * It also runs the confirmations of `confirm-generation`, so that a key has one at a time, and keeps their results.
  */
 export class AttemptConfirmer {
   readonly #deps: Deps;
   readonly #inFlight = new Set<string>();
+  readonly #generations = new LRUCache<string, Confirmed>({ max: maxGenerations });
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -42,18 +46,21 @@ export class AttemptConfirmer {
 
   /** Starts a confirmation if the written cell needs one. A later write retries a failed one. */
   confirmIfDue(key: PlacedKey, cell: Cell): void {
-    const deps = this.#deps;
-    if (isGenerationDue(cell))
-      this.#start(key, () => confirmGeneration(deps, key, { plan: backgroundPlan(deps), cell }));
+    if (isGenerationDue(cell)) this.#start(key, () => this.#confirmGeneration(key, cell));
     const { outcomes } = cell;
     if (!outcomes) return;
-    const { clock } = deps;
+    const { clock } = this.#deps;
     // Regions that meet again can together exceed `maxOutcomes` with recent records, which must not be evicted.
     const untilUs = Math.floor(clock.nowMs() * 1_000) - (key.regions ? minRecordAgeUs : marginUs);
     const confirmation =
       isConfirmationDue(outcomes, untilUs) && dueConfirmation(key, outcomes, untilUs);
     if (!confirmation) return;
     this.#start(key, () => this.#confirm(key, confirmation));
+  }
+
+  /** Returns this gateway's latest confirmation of the record under a key. */
+  generationOf({ ref }: PlacedKey): Confirmed | undefined {
+    return this.#generations.size > 0 ? this.#generations.peek(refName(ref)) : undefined;
   }
 
   /** Starts to finalize the cell's provisional versions, so that the key accepts such writes again. */
@@ -71,6 +78,14 @@ export class AttemptConfirmer {
       .catch((error: unknown) => log.debug({ error }, 'could not store a confirmation'))
       .finally(() => this.#inFlight.delete(name));
     hints.track(work);
+  }
+
+  async #confirmGeneration(key: PlacedKey, cell: Cell): Promise<void> {
+    const plan = backgroundPlan(this.#deps);
+    this.#generations.set(
+      refName(key.ref),
+      await confirmGeneration(this.#deps, key, { plan, cell }),
+    );
   }
 
   async #confirm(key: PlacedKey, confirmation: Confirmation): Promise<void> {

@@ -7,6 +7,7 @@ import {
 } from '../../causality/cell.ts';
 import type { Attempts } from '../../causality/outcomes.ts';
 import type { TypeAt } from '../../merging/counter-limits.ts';
+import type { Confirmed } from '../../merging/document.ts';
 import type { Edit } from '../../merging/edit.ts';
 import type { Basis } from '../../merging/put.ts';
 
@@ -62,6 +63,8 @@ export interface MergingChange {
   readonly verifiesExpiry?: boolean;
   /** The result of a quorum read, if the minting replica's own state was not enough. */
   readonly found?: Cell;
+  /** Lets the write drop the subtotals of a record's counters. See `confirm-generation`. */
+  readonly confirmed?: Confirmed;
   /** If set, the document exists only while its root object does. See `hasRoot`. */
   readonly schema?: DocumentSchema;
   /** Like `DocumentSchema.checkResult`, for a limit of the writer's role. */

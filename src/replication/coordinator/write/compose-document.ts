@@ -20,7 +20,7 @@ import { recordIdOf } from '../../causality/write-id.ts';
 import { badInput, cannot, StoreError } from '../../../base/errors.ts';
 import { childPath } from '../../../base/json/pointer.ts';
 import { memberTexts } from '../../../base/json/source.ts';
-import { subtotalsAfter } from '../../merging/counter-history.ts';
+import { unconfirmedSubtotals } from '../../merging/counter-history.ts';
 import { counterTypesOf } from '../../merging/counter-limits.ts';
 import type { EditContext } from '../../merging/editor.ts';
 import { creationDot, type MergingDocument } from '../../merging/document.ts';
@@ -69,10 +69,6 @@ export class UnconfirmedIncrementsError extends Error {
   }
 }
 
-export function confirmedUntilUs({ outcomes }: Cell): number {
-  return outcomes?.get(generationId)?.atUs ?? 0;
-}
-
 export type DocumentChange = Change & { readonly merging: MergingChange };
 
 export function mergesDocuments(change: Change): change is DocumentChange {
@@ -116,7 +112,7 @@ export function* documentOrError(
   const dot = { actor: mint.actor, counter: nextCounter(joined, seen, mint) };
   const version = yield* versionOrError(joined, change, { dot, timesDot, ...mint });
   if (version instanceof Error) return version;
-  const unconfirmed = subtotalsAfter(version, confirmedUntilUs(joined));
+  const unconfirmed = unconfirmedSubtotals(version, ['plainSums']);
   if (unconfirmed.length > maxUnconfirmedIncrements && unconfirmed.includes(dot.counter))
     return new UnconfirmedIncrementsError(join(mint.start, found ?? emptyCell));
   const batch = stored.siblings.filter((sibling) => !mint.start.siblings.includes(sibling));
@@ -303,7 +299,7 @@ export function* versionFromParts(
   const subtotals = subtotalsOf(cell, change, mint);
   const by = { ...editContextOf(cell, change, mint.dot), subtotals };
   const lifetime = lifetimeOf(versions, cell.outcomes);
-  const document = yield* documentOf(versions, cell);
+  const document = yield* documentOf(versions, cell, by.dot);
   const isEmpty =
     isDeletedOrExpired(versions, lifetime, mint.nowMs) || isRemnant(document, merging);
   const before = isEmpty ? yield* clearDocument(document, by) : document;
@@ -360,8 +356,12 @@ function subtotalsOf(
   { dot, start }: VersionMint,
 ): EditContext['subtotals'] {
   if (!start || !merging.schema?.hasChosenId) return undefined;
+  // A confirmation of another record says nothing about the one that this replica holds.
+  const startedAtUs = latestStart(versionsOf(cell));
+  const carriedUs = merging.confirmed?.[1] === startedAtUs ? merging.confirmed[0] : 0;
+  const storedUs = cell.outcomes?.get(generationId(startedAtUs))?.atUs ?? 0;
   return {
-    confirmed: [confirmedUntilUs(cell), latestStart(versionsOf(cell))],
+    confirmed: [Math.max(carriedUs, storedUs), startedAtUs],
     swapStartUs: start.context.get(dot.actor) ?? 0,
   };
 }
