@@ -51,7 +51,8 @@ type Content =
   /**
    * The running total of the minting replica, which started at dot counter `from`. `less` is the amount observed by the
    * latest reset that the replica knows of. `folded` has the sum of the `once` parts in it, and their dot counters' range.
-   * `foldedSums` has earlier values of that sum, and `plainSums` of the rest, since `confirmed`; see `counter-history`.
+   * `foldedSums` has earlier values of that sum, and `plainSums` of the rest, since
+   * `confirmed`; see `counter-history`.
    */
   | {
       readonly kind: 'total';

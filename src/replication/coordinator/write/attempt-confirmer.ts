@@ -33,7 +33,7 @@ const marginUs = 1_000_000;
  * A replica that holds a record never mints its write again. Once all primaries hold it, their joined state therefore
  * contains every attempt. The confirmation is stored together with that state.
  *
- * It also runs the confirmations of `confirm-generation`, so that a key has one at a time, and keeps their results.
+ * It also runs the confirmations of `confirm-generation`, and keeps their results.
  */
 export class AttemptConfirmer {
   readonly #deps: Deps;
@@ -46,7 +46,8 @@ export class AttemptConfirmer {
 
   /** Starts a confirmation if the written cell needs one. A later write retries a failed one. */
   confirmIfDue(key: PlacedKey, cell: Cell): void {
-    if (isGenerationDue(cell)) this.#start(key, () => this.#confirmGeneration(key, cell));
+    if (isGenerationDue(cell))
+      this.#start(key, () => this.#confirmGeneration(key, cell), 'generation');
     const { outcomes } = cell;
     if (!outcomes) return;
     const { clock } = this.#deps;
@@ -69,9 +70,10 @@ export class AttemptConfirmer {
     this.#start(key, () => finalizeAll(deps, key, { plan: backgroundPlan(deps), cell }));
   }
 
-  #start(key: PlacedKey, run: () => Promise<unknown>): void {
+  /** A key has one task of each kind in flight. */
+  #start(key: PlacedKey, run: () => Promise<unknown>, kind = 'attempts'): void {
     const { hints, log } = this.#deps;
-    const name = refName(key.ref);
+    const name = `${kind} ${refName(key.ref)}`;
     if (this.#inFlight.has(name) || this.#inFlight.size >= maxInFlight) return;
     this.#inFlight.add(name);
     const work = run()
