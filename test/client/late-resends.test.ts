@@ -104,7 +104,7 @@ describe('a typed mutation that is resent after an hour', () => {
     world.network.restricted.add('ann');
     const client = world.connect(options);
     if (isLive) world.query(client, list);
-    else await finish(world.mutate(client, ...edit('b', 'first')));
+    await world.writeFirst(client);
     await pass();
     return client;
   }
@@ -361,16 +361,20 @@ describe('a typed mutation that is resent after an hour', () => {
     });
   });
 
-  test('replaces no newer value if the clock was set back while the device slept', async () => {
-    const client = await start({ outbox: outboxOf(new Map(), {}) });
-    const { outcome } = await loseResponse(() => world.mutate(client, ...edit('a', 'mine')));
-    // The device's clock shows one minute of the twenty, and its monotonic clock none.
-    jest.setSystemTime(Date.now() + 60_000);
-    world.gateway.clock.aheadMs = 19 * 60_000;
-    await world.run('ann', ...edit('a', 'new'));
-    world.network.isDown = false;
-    expect([await finish(outcome), await titleOf('a')]).toEqual([unknown, 'new']);
-  });
+  test.each([false, true])(
+    'replaces no newer value if the clock was set back while the device slept (older gateway: %s)',
+    async (isOlder) => {
+      const client = await start();
+      if (isOlder) hideClusterTime();
+      const { outcome } = await loseResponse(() => world.mutate(client, ...edit('a', 'mine')));
+      // The device's clock shows one minute of the twenty, and its monotonic clock none.
+      jest.setSystemTime(Date.now() + 60_000);
+      world.gateway.clock.aheadMs = 19 * 60_000;
+      await world.run('ann', ...edit('a', 'new'));
+      world.network.isDown = false;
+      expect([await finish(outcome), await titleOf('a')]).toEqual([unknown, 'new']);
+    },
+  );
 
   test.each([
     ['is applied by a page that shows nothing', (text) => text, 'mine'],
@@ -383,8 +387,6 @@ describe('a typed mutation that is resent after an hour', () => {
     const [rows, tab] = [new Map(), { isClosed: false }];
     const credential = () => (tab.isClosed ? undefined : world.token);
     const client = await start({ credential, outbox: outboxOf(rows, tab) });
-    // The first write of a page asks for the time, and would wait for it instead of being sent.
-    await finish(world.mutate(client, ...edit('b', 'first')));
     await loseRequest(() => world.mutate(client, ...edit('a', 'mine')));
     tab.isClosed = true;
     client.stop();

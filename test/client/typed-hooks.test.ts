@@ -269,6 +269,7 @@ describe('updates that wait behind one in flight', () => {
 
   test('never join a request that may have been applied', async () => {
     const { client } = await openColumn();
+    await world.writeFirst(client);
     world.network.fate = () => ({ isLost: true });
     const outcomes = [];
     for (let count = 0; count < 3; count++) {

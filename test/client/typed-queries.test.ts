@@ -333,6 +333,7 @@ describe('a count beside its list', () => {
 
   test('is stored with the confirmed rows, and without pending edits', async () => {
     const { client } = await open(text);
+    await world.writeFirst(client);
     const create = (id) =>
       void world.mutate(client, mutations.create, { input: { id, projectId: 'p', due: 99 } });
     world.network.fate = ({ query }) => (query.startsWith('mutation') ? {} : { status: 502 });

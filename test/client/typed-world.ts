@@ -72,6 +72,8 @@ export async function createTypedWorld(users = ['ann'], seed = 1, schema = sdl, 
         () => 'OK',
         (error) => error.errors?.[0].extensions?.code ?? error.message,
       ),
+    /** The first write of a page asks for the cluster time, and would wait for it during a fault instead of being sent. */
+    writeFirst: (client) => finish(world.mutate(client, mutations.rename, { id: 'p', name: null })),
     requestsNamed: (name) => world.network.requests.filter((request) => nameOf(request) === name),
   });
 }

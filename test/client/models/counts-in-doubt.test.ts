@@ -199,6 +199,7 @@ test.each([
   'a count that is read after a removal was %s ends as the gateway has it',
   async (_, restored, expected) => {
     await start();
+    await world.writeFirst(client);
     const seen = await open(paged);
     world.gateway.followers.clear();
     world.network.fate = ({ query }) => ({ requestMs: query.startsWith('mutation') ? 100 : 1_000 });

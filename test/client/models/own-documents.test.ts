@@ -40,7 +40,7 @@ async function start(texts?, schema = schemaWith()) {
   const { execute } = world.gateway;
   world.gateway.execute = async (tenant, request, ...rest) => {
     const { query, operationName, extensions } = request;
-    const isBuiltIn = operationName === 'QuorateModels' && !state.isOlder;
+    const isBuiltIn = ['QuorateModels', 'JoinSession'].includes(operationName) && !state.isOlder;
     if (listed && !listed.includes(query) && !isBuiltIn) {
       state.refused.push(query);
       return refusal('FORBIDDEN', 'query');

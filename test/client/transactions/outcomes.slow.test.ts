@@ -92,11 +92,14 @@ describe('an outcome that cannot be learned', () => {
     expect(error.write).toEqual(write);
   });
 
-  test('is reported if the device slept until the idempotency key expired', async () => {
+  test.each([
+    ['until the idempotency key expired', 3_600_000],
+    ['for a time that its clock may not show', 60_000],
+  ])('is reported if the device slept %s', async (_name, shownMs) => {
     bank.commitsMeet(lost);
     const failure = bank.start(transfer, { timeoutMs: Infinity }).catch((error) => error);
     await pass(40);
-    jest.setSystemTime(Date.now() + 3_600_000);
+    jest.setSystemTime(Date.now() + shownMs);
     const error = await finish(failure);
     expect([error.name, bank.sent('Transact').length]).toEqual(['UnknownOutcomeError', 1]);
   });

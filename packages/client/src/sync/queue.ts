@@ -13,6 +13,7 @@ import {
   type FirstAttempt,
   type LateRepeat,
 } from '../outbox/resending.ts';
+import { Stopwatch } from '../stopwatch.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import type { Transport } from './transport.ts';
 
@@ -70,6 +71,12 @@ export interface Transmission<Response> {
   onUnapplied?(): void;
 }
 
+/** How long a write's outcome had been unknown at this page's latest attempt, and the time since then. */
+interface Dated {
+  readonly waitedMs: number;
+  readonly age: Stopwatch;
+}
+
 /** The parts of a queued write that exist only in memory. */
 interface Ticket<Write, Result> {
   readonly write: Write;
@@ -77,8 +84,7 @@ interface Ticket<Write, Result> {
   readonly resolve: (result: Result | Promise<Result>) => void;
   readonly reject: (error: Error) => void;
   isStarted: boolean;
-  /** `uncertainSince` by the page's monotonic clock. */
-  monotonicSince?: number | undefined;
+  dated?: Dated;
   /** Set while the write waits for its turn or its user. */
   wake?: (() => void) | undefined;
 }
@@ -209,39 +215,33 @@ export class Queue<Write extends Queued, Result> {
     }
   }
 
-  /**
-   * Returns `uncertainSince` for an attempt that starts now. It goes by whichever clock has advanced most, because the
-   * monotonic one stops while a device sleeps or no page is open, and the other can be set back.
-   */
+  /** Returns `uncertainSince` for an attempt that starts now. It goes by whichever clock has advanced most. */
   #dateFirstAttempt(write: Write): number {
-    const [nowMs, monotonicMs] = [Date.now(), performance.now()];
-    const { uncertainSince, uncertainSinceOnCluster } = write;
+    const nowMs = Date.now();
+    const { uncertainSince: since } = write;
     const ticket = this.#ticketOf(write);
-    let waitedMs = 0;
-    if (uncertainSince !== undefined) {
-      const onDevice = nowMs - uncertainSince;
-      const clusterMs = this.#clock.nowMs;
-      const onCluster =
-        uncertainSinceOnCluster && clusterMs ? clusterMs - uncertainSinceOnCluster : undefined;
-      const elsewhere =
-        ticket?.monotonicSince === undefined
-          ? (onCluster ?? this.#waitOfUndated(write, uncertainSince))
-          : Math.max(onCluster ?? 0, Math.floor(monotonicMs - ticket.monotonicSince));
-      waitedMs = Math.min(nowMs, Math.max(0, onDevice, elsewhere));
-    }
-    if (ticket) ticket.monotonicSince = monotonicMs - waitedMs;
+    const waits =
+      since === undefined ? [] : [nowMs - since, this.#waitOf(write, since, ticket?.dated)];
+    const waitedMs = Math.min(nowMs, Math.floor(Math.max(0, ...waits)));
+    if (ticket) ticket.dated = { waitedMs, age: new Stopwatch() };
     return nowMs - waitedMs;
   }
 
   /**
-   * Returns Infinity for a write from a closed page whose wait the cluster time does not show, so that it is checked.
-   * Only a write of an earlier release goes by the device's clock, because it lacks the revision that a check needs.
+   * Returns Infinity if no clock is certain to show the wait, so that the write is checked. Only a write of an earlier
+   * release goes by the device's time instead, because it lacks the revision that a check needs.
    */
-  #waitOfUndated({ uncertainSinceOnCluster }: Write, sinceOnDevice: number): number {
-    const wasSetBack = Date.now() < sinceOnDevice - clockMarginMs;
-    if (uncertainSinceOnCluster !== undefined || wasSetBack) return Infinity;
-    // A clock that is slow now may have been set back too.
-    return (this.#clock.nowMs ?? Date.now()) - sinceOnDevice;
+  #waitOf(write: Write, sinceOnDevice: number, dated: Dated | undefined): number {
+    const { uncertainSinceOnCluster: sinceOnCluster } = write;
+    const { nowMs } = this.#clock;
+    const onPage = dated && dated.waitedMs + dated.age.elapsedMs;
+    if (sinceOnCluster && nowMs) return Math.max(nowMs - sinceOnCluster, onPage ?? 0);
+    if (sinceOnCluster !== undefined)
+      return dated?.age.hasDrifted ? Infinity : (onPage ?? Infinity);
+    if (onPage !== undefined) return onPage;
+    // A clock that is slow now may have been set back.
+    if (Date.now() < sinceOnDevice - clockMarginMs) return Infinity;
+    return (nowMs ?? Date.now()) - sinceOnDevice;
   }
 
   /**
@@ -289,8 +289,8 @@ export class Queue<Write extends Queued, Result> {
     const { write } = ticket;
     if (!(await this.#waitForTurn(ticket))) return;
     try {
-      // Only the cluster's clock can measure a wait that outlasts this page.
-      if (this.#deps.storage) await this.#unlessRefused(this.#clock.synchronize());
+      // Only the cluster's clock can measure a wait during which the device sleeps or no page is open.
+      await this.#unlessRefused(this.#clock.synchronize());
       const apply = await this.#sender.send(write);
       // Remove the stored record first, so that a reload cannot resend a write that was reported as saved.
       await this.#journal.remove(write);

@@ -86,11 +86,13 @@ class Attempts {
     this.#request = request;
   }
 
-  /** Throws if the call was aborted, or if the idempotency key expired while the device was asleep. */
+  /** Throws if the call was aborted, or if the idempotency key may have expired, as it can while the device sleeps. */
   checkMaySend(): void {
     const { signal } = this.#connection;
     if (signal?.aborted) throw this.#finalError(signal.reason);
-    if ((this.#uncertain?.elapsedMs ?? 0) > safeRetryMs) throw this.#finalError(this.#lastError);
+    const wait = this.#uncertain;
+    if (wait && (wait.hasDrifted || wait.elapsedMs > safeRetryMs))
+      throw this.#finalError(this.#lastError);
   }
 
   /** Waits until the next attempt is due, or throws if there is none. */
