@@ -39,6 +39,7 @@ export function useVirtualGlobals(world: World): void {
   const clear = (timer) => (timer instanceof Timer ? timer.cancel() : clearReal(timer));
   const now = () => Math.floor(clock.nowMs());
   replaceMembers(world, Date, { now });
+  replaceMembers(world, performance, { now: () => clock.monotonicMs() });
   replaceMembers(world, globalThis, {
     ...{ setTimeout: start(false), setInterval: start(true) },
     ...{ clearTimeout: clear, clearInterval: clear },
