@@ -18,7 +18,7 @@ export function withSubtotal(
   return [...history.filter(([counter]) => counter < next[0] && counter <= swapStartUs), next];
 }
 
-/** Of the confirmed subtotals, keeps only the last of each kind. A creation that this total misses comes after them. */
+/** Keeps only the last confirmed subtotal of each kind. A creation that this total misses comes after them. */
 export function withoutConfirmedSubtotals(total: Total, confirmed: Confirmed): Total {
   const { plainSums, foldedSums, confirmed: [earlierUs] = [0] } = total;
   const [atUs] = confirmed;
