@@ -340,6 +340,17 @@ test('with --only-deleted, the logs supply the deleted records and links that th
   expect((await revert(file, args)).counts).toEqual({ unchanged: 5 });
 });
 
+test('a key that was deleted before the backup is named once, with that cause', async () => {
+  await write('Folder', { earlier: {} });
+  await write('Folder', { earlier: null });
+  const result = await revert(await backUp(), '--keyspace Folder --key earlier --only-deleted');
+  expect([result.code, result.counts, reasonsOf(result)]).toEqual([
+    3,
+    { skipped: 1 },
+    { earlier: expect.stringContaining('is not in the backup') },
+  ]);
+});
+
 test('a key that has expired in the file returns with the value that renewed it', async () => {
   await world.admin('mutation { createKeyspace(input: { name: "leases" }) { name } }');
   const put = (key, ttlSeconds) =>

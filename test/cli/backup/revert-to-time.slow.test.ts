@@ -63,13 +63,15 @@ const onReplicas = (sql, values, replicas = world.edge.cluster.replicas) =>
 const forgetWrites = (keyspace) =>
   onReplicas('delete from changes where keyspace = $1', [keyspace]);
 
-test.each([
+const kinds = [
   '',
   'conflicts: MERGE',
   'conflicts: LAST_WRITE_WINS',
   'replication: LEADER',
   'minimumWriteLevel: LINEARIZABLE, defaultWriteLevel: LINEARIZABLE',
-])(
+];
+
+test.each(kinds)(
   'random writes are undone without the rows that stored the old values: { %s }',
   async (settings) => {
     const [keyspace, random] = [await create(settings), seededRandom(runSeed)];
@@ -106,12 +108,26 @@ test('--only-deleted brings back the last values, also of keys that are newer th
   expect(plain.err).toContain(`${keyspace}/newer was created after that time, and then deleted`);
   const result = await revert(time, `--keyspace ${keyspace} --only-deleted`);
   expect(result).toMatchObject({ code: 0, counts: { restored: 3, unchanged: 2 } });
-  expect(await revert(time, `--keyspace ${keyspace} --key typo --only-deleted`)).toMatchObject({
-    code: 3,
-    lines: [{ key: 'typo', reason: expect.stringContaining('no value since that time') }],
-  });
   expect(await read(keyspace)).toEqual({ old: 1, edited: 2, newer: 1, kept: 2 });
 });
+
+test.each(kinds)(
+  '--only-deleted asks for an earlier time if a key has had no value since: { %s }',
+  async (settings) => {
+    const keyspace = await create(settings);
+    const early = await now();
+    await write(keyspace, { gone: 1 });
+    await write(keyspace, { gone: null });
+    const args = `--keyspace ${keyspace} --key gone --key typo --only-deleted --accept-loss`;
+    const reason = expect.stringContaining('no value since that time');
+    expect(await revert(await now(), args)).toMatchObject({
+      code: 3,
+      lines: [{ reason }, { reason }],
+    });
+    expect((await revert(early, args)).lines).toMatchObject([{ key: 'typo', reason }]);
+    expect(await read(keyspace)).toEqual({ gone: 1 });
+  },
+);
 
 test("an age needs no preparation, and a user's open list shows the rows again", async () => {
   const board = await world.board('abc');

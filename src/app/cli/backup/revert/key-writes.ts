@@ -41,6 +41,8 @@ export class KeyWrites {
   readonly key: string;
   /** When the key was first deleted, in µs since 1970, or Infinity if it was not. */
   deletedUs = Infinity;
+  /** True while neither a write nor an intent has been added. */
+  isEmpty = true;
   #timeUs: number;
   readonly #stepsFromUs: number;
   readonly #first = new Map<string, Row>();
@@ -58,6 +60,7 @@ export class KeyWrites {
   }
 
   add({ replica, row, writtenAtUs, deleted }: LoggedWrite): void {
+    this.isEmpty = false;
     if (row === null) {
       if (writtenAtUs <= this.#timeUs) this.#intentsUs.add(writtenAtUs);
       return;

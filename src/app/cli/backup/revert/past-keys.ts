@@ -115,7 +115,9 @@ export class PastKeys implements SavedKeyspace {
         const wasLive = isLast && !writes.isDeleted;
         this.#keep(writes, { versions, wasLive, cleared: [...cleared.values()] });
       };
-      yield { past: isLast ? writes.last() : writes.atMoment(), onAnswer };
+      // A deletion that even a second scan does not list may precede the moment. Only the value at the moment shows that.
+      const mayBeOlder = options.isRetry && writes.isEmpty;
+      yield { past: isLast && !mayBeOlder ? writes.last() : writes.atMoment(), onAnswer };
     }
   }
 
