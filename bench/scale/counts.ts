@@ -13,8 +13,11 @@ const writeEveryMs = 100;
 const quietMs = 30_000;
 const idleMs = 20_000;
 
-const isAboutTasks = ({ parameters }: Statement): boolean =>
-  parameters.includes('Task') && !parameters.includes('$system');
+/** The statements that read data for a request. Those of a repair or a move can fall into any count. */
+const readStatement = /^quorate_(read$|scan_|sum_|count_by_|changes_)/;
+
+const isAboutTasks = ({ name, parameters }: Statement): boolean =>
+  parameters.includes('Task') && !parameters.includes('$system') && readStatement.test(name);
 
 const replicasIn = (statements: readonly Statement[]): number =>
   new Set(statements.filter(isAboutTasks).map(({ replica }) => replica)).size;
@@ -71,9 +74,10 @@ export async function logReadsPerWrite(
   const close = await subscribe(farm, followed);
   await sleep(3_000);
   const logReads = async (work: () => Promise<unknown>): Promise<number> =>
-    (await farm.tap.during(work)).filter(
-      ({ gateway, name }) => gateway === 0 && /^quorate_changes_(first|next)/.test(name),
-    ).length;
+    (await farm.tap.during(work))
+      .filter(isAboutTasks)
+      .filter(({ gateway, name }) => gateway === 0 && /^quorate_changes_(first|next)/.test(name))
+      .length;
   const startMs = performance.now();
   const withWrites = await logReads(async () => {
     for (const { tenant, id } of tasks) {
