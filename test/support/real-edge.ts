@@ -12,15 +12,17 @@ export interface RealEdge extends Edge {
   another(overrides?: Partial<ConfigInput>, own?: Partial<GatewayOptions>): Promise<Edge>;
 }
 
-/** Starts three databases and a gateway like `quorate dev`, with tenant `demo` and keyspaces `demo` and `profiles`. */
+/** Starts databases and a gateway like `quorate dev`, with tenant `demo` and keyspaces `demo` and `profiles`. */
 export async function startRealEdge(
   changes: Partial<ConfigInput> = {},
   {
     shared = false,
+    replicas = 3,
     ...options
-  }: Pick<GatewayOptions, 'idle' | 'extensions'> & Pick<TestClusterOptions, 'shared'> = {},
+  }: Pick<GatewayOptions, 'idle' | 'extensions'> &
+    Pick<TestClusterOptions, 'shared' | 'replicas'> = {},
 ): Promise<RealEdge> {
-  const cluster = await startTestCluster({ shared });
+  const cluster = await startTestCluster({ shared, replicas });
   const gateways: Edge[] = [];
   const another = async (overrides: Partial<ConfigInput> = {}, own = {}): Promise<Edge> => {
     const gateway = await startGateway({
