@@ -11,7 +11,8 @@ import { median } from './harness/table.ts';
 
 /**
  * Deletes 1,000 keys, and times `quorate restore --revert --to`. The other log rows are in the same keyspace and after
- * the time, so the scan must pass them all. A last revert has a time after them.
+ * the time, so the scan must pass them all. A last revert has a time after them. Each case has its own keys, because
+ * every round lengthens their history.
  */
 const sizes = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [100_000, 1_000_000];
 const [keys, rounds] = [1_000, 3];
@@ -36,36 +37,40 @@ await withProduct({ keys: 100 }, async (origin, directory) => {
       await client.query(text, values).finally(() => client.end());
     }
   };
-  for (let first = 0; first < keys; first += 100) {
-    const items = Array.from({ length: 100 }, (_, n) => ({
-      key: `lost/${first + n}`,
-      value: { n },
-    }));
-    await send(origin, 0, { query: putMany, variables: { items } });
-  }
+  const prefixes = Array.from({ length: sizes.length + 2 }, (_, n) => `lost/${n}/`);
+  for (const prefix of prefixes)
+    for (let first = 0; first < keys; first += 100) {
+      const items = Array.from({ length: 100 }, (_, n) => ({
+        key: `${prefix}${first + n}`,
+        value: { n },
+      }));
+      await send(origin, 0, { query: putMany, variables: { items } });
+    }
   await sleep(100);
   let time = new Date().toISOString();
-  const args = ['restore', '--revert', '--keyspace', 'versions', '--prefix', 'lost/', '--to'];
+  const revert = ['restore', '--revert', '--keyspace', 'versions'];
   const env = { ...process.env, QUORATE_URL: origin, QUORATE_API_KEY: secretAt(0) };
-  const timeRevert = async (): Promise<number> => {
-    const query = `mutation { deleteRange(keyspace: "versions", prefix: "lost/", first: ${keys}, timeoutMs: 30000) { deleted } }`;
+  const timeRevert = async (prefix: string): Promise<number> => {
+    const query = `mutation { deleteRange(keyspace: "versions", prefix: "${prefix}", first: ${keys}, timeoutMs: 30000) { deleted } }`;
     await send(origin, 0, { query });
+    const args = [...revert, '--prefix', prefix, '--to', time];
     const startMs = performance.now();
-    const { stdout } = await promisify(execFile)(process.execPath, [main, ...args, time], { env });
+    const { stdout } = await promisify(execFile)(process.execPath, [main, ...args], { env });
     const { restored } = JSON.parse(stdout) as { restored: number };
     if (restored !== keys) throw new Error(`The revert restored ${restored} of ${keys} keys.`);
     return performance.now() - startMs;
   };
   const medians: number[] = [];
   const report = async (rows: string): Promise<void> => {
+    const prefix = prefixes[medians.length + 1];
     const times: number[] = [];
-    for (let round = 0; round < rounds; round += 1) times.push(await timeRevert());
+    for (let round = 0; round < rounds; round += 1) times.push(await timeRevert(prefix));
     const ms = median(times);
     medians.push(ms);
     const ratio = (ms / medians[0]).toFixed(2);
     console.log(`beside ${rows}: ${Math.round(ms)} ms, ${ratio} times the first (aim: at most 2)`);
   };
-  await timeRevert();
+  await timeRevert(prefixes[0]);
   for (const [index, size] of sizes.entries()) {
     await onReplicas(addRows, [size - (sizes[index - 1] ?? 0)]);
     await onReplicas('vacuum analyze changes');
