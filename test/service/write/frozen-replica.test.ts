@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { me, mintMs, threeHolders } from '../../support/bench.ts';
+import { RegionBench } from '../../support/region-bench.ts';
 
 const at = { keyspace: 'carts', key: 'k' };
 const timeoutMs = 30_000;
@@ -118,6 +119,51 @@ test.each([undefined, 'once'])(
     expect(await thawAndRead()).toEqual(['{"n":2}']);
   },
 );
+
+describe.each([
+  ['a put', 'SIBLINGS', put],
+  ['an increment', 'MERGE', edit('increment')],
+])(
+  'if a stall has marked the other replicas DOWN when the first responds, %s',
+  (_, conflicts, write) => {
+    test.each([
+      ['waits for them', 'QUORUM', 4_000, 'OK'],
+      ['waits for all that it needs', 'ALL', 4_000, 'OK'],
+      ['keeps its timeout', 'QUORUM', 60_000, 'WRITE_UNCERTAIN'],
+    ])('%s', async (_, level, stallMs, expected) => {
+      const { bench, holders, send, timed, thawAndRead } = await open(conflicts);
+      const [first, ...others] = holders;
+      stallWrites(bench, [first], 3_000);
+      const writing = send(write, level);
+      await bench.clock.advance(100);
+      for (const other of others) other.all('frozen');
+      bench.clock.after(stallMs, () => others.forEach((other) => other.thaw()));
+      for (let read = 0; read < 3; read += 1)
+        await timed(bench.store.get(me, at, { level: 'ALL', timeoutMs: 600 }));
+      const { code, ms } = await timed(writing);
+      expect(code).toBe(expected);
+      expect(ms).toBeLessThan(Math.min(stallMs, timeoutMs));
+      await bench.clock.advance(stallMs);
+      expect(await thawAndRead()).toEqual(['{"n":1}']);
+    });
+  },
+);
+
+test('a write at EACH_QUORUM waits for a region whose majority a stall has marked DOWN', async () => {
+  const bench = new RegionBench();
+  await bench.keyspace(at.keyspace);
+  const store = bench.store('eu');
+  stallWrites(bench, bench.replicas.slice(0, 3), 3_000);
+  const writing = store.put(me, { ...at, ...put }, { level: 'EACH_QUORUM', timeoutMs });
+  await bench.clock.advance(100);
+  const stalled = ['us-1', 'us-2'].map((id) => bench.replica(id));
+  for (const replica of stalled) replica.all('frozen');
+  for (let read = 0; read < 3; read += 1)
+    await bench.run(store.get(me, at, { level: 'ALL', timeoutMs: 600 }).catch(() => undefined));
+  await bench.clock.advance(2_000);
+  for (const replica of stalled) replica.thaw();
+  await expect(bench.run(writing)).resolves.toMatchObject({ receipt: { level: 'EACH_QUORUM' } });
+});
 
 test('a write that no other replica can take over returns to the stalled one', async () => {
   const { bench, holders, send, timed, thawAndRead } = await open();

@@ -35,6 +35,7 @@ import {
 import type { Minted } from './minted.ts';
 import { replicaTimeoutMs } from '../timeouts.ts';
 import type { PlacedKey, Plan, Target } from '../plan.ts';
+import { satisfiesGroups } from '../region-quorum.ts';
 import { createAttempt, outcomeOf, type Attempt } from '../attempt.ts';
 import { scatter } from '../scatter.ts';
 
@@ -73,12 +74,22 @@ export async function mintOnAnyReplica(
     (await mintInTurn(deps, key, request, tried)) ??
     (await mintAfterThaw(deps, key, request, tried));
   const attempts = [...tried.values()];
-  if (minted) return { minted, attempts };
-  throw mintError(key, { ...request, attempts, uncertain: attempts.some(mayHaveMinted) });
+  if (!minted)
+    throw mintError(key, { ...request, attempts, uncertain: attempts.some(mayHaveMinted) });
+  // After a stall that all replicas shared, the others may still be DOWN, and forwarding would fail immediately.
+  if (key.targets.some(isDown)) {
+    const minter = attempts.find(({ status }) => status === 'OK')?.target;
+    await waitForReplicas(deps, key, request.plan, minter);
+  }
+  return { minted, attempts };
 }
 
 function mayHaveMinted(attempt: Attempt<unknown> | undefined): boolean {
   return attempt?.error?.maybeApplied === true;
+}
+
+function isDown({ replica }: Target): boolean {
+  return replica.state === 'DOWN';
 }
 
 /** Tries one replica after another, and records each in `tried`. */
@@ -152,13 +163,26 @@ async function mintAfterThaw(
  * Waits until enough replicas are no longer DOWN, or until the deadline. A write's own timeouts can mark every replica
  * DOWN during a short stall, and they would all reject an immediate retry.
  */
-async function waitForReplicas({ clock }: Deps, key: PlacedKey, plan: Plan): Promise<void> {
-  const isLive = ({ replica }: Target): boolean => replica.state !== 'DOWN';
-  while (candidates(key, plan).filter(isLive).length < plan.need) {
+async function waitForReplicas(
+  { clock }: Deps,
+  key: PlacedKey,
+  plan: Plan,
+  minter?: Target,
+): Promise<void> {
+  while (!hasEnoughReplicas(key, plan, minter)) {
     const leftMs = plan.deadlineMs - clock.monotonicMs();
     if (leftMs <= 0) return;
     await clock.sleep(Math.min(recheckMs, leftMs));
   }
+}
+
+/** A replica that has minted the version counts even if it is DOWN by now. */
+function hasEnoughReplicas(key: PlacedKey, plan: Plan, minter: Target | undefined): boolean {
+  const counts = (target: Target): boolean => target === minter || !isDown(target);
+  if (candidates(key, plan).filter(counts).length < plan.need) return false;
+  const live = key.targets.filter(counts).map(({ replica }) => replica.id);
+  // A sloppy write can use fallbacks, which belong to no group.
+  return plan.sloppy === true || satisfiesGroups(plan.groups, (id) => live.includes(id));
 }
 
 /**
