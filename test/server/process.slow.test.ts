@@ -33,7 +33,9 @@ function run(code) {
   program = runProgram(file, [], { TMPDIR: temporary, PORT: 'not a port', FORCE_COLOR: '0' });
 }
 const imports = "import { createQuorate } from 'quorate/server';";
-const leftovers = () => [...readdirSync(temporary), ...processesIn(temporary)];
+/** If root runs Quorate from a private directory, it copies the Postgres binaries, and keeps them for the next start. */
+const isData = (name) => !name.startsWith('quorate-postgres-');
+const leftovers = () => [...readdirSync(temporary).filter(isData), ...processesIn(temporary)];
 
 async function expectCleanExit(output) {
   expect([await program.ended, program.output()]).toEqual([0, expect.stringMatching(output)]);
@@ -76,7 +78,7 @@ test(
   async () => {
     run(`${imports}
       import { readdirSync } from 'node:fs';
-      const plugin = { onPluginInit() { throw new Error('clusters: ' + readdirSync(process.env.TMPDIR).length); } };
+      const plugin = { onPluginInit() { throw new Error('clusters: ' + readdirSync(process.env.TMPDIR).filter(${isData}).length); } };
       await createQuorate({ embedded: { replicas: 1 }, plugins: [plugin] }).catch(({ message }) => console.log(message));`);
     await expectCleanExit(/clusters: 1/);
   },
