@@ -44,6 +44,29 @@ test('one gateway takes the periodic marks, another takes over, and they expire 
   expect(await reasons()).toEqual([]);
 });
 
+test('marks continue although no gateway runs for a whole interval', async () => {
+  const { bench, reasons } = start(0);
+  const counts = [];
+  for (let life = 0; life < 9; life += 1) {
+    const { deps, ...gateway } = bench.gateway;
+    const restarted = { ...gateway, deps: { ...deps, gatewayId: `life-${life}` } };
+    const { entries } = openRecords(bench.gateway, 30);
+    const { loop } = startMarks(restarted, entries, { markEverySeconds: 200, changeLogHours: 1 });
+    await bench.clock.advance(150_000);
+    loop.stop();
+    counts.push((await reasons()).length);
+  }
+  // Each stopped gateway keeps the lease for two intervals.
+  expect(counts).toEqual([1, 1, 1, 2, 2, 2, 3, 3, 3]);
+});
+
+test('a new gateway adds no mark to a recent one', async () => {
+  const { bench, markers, reasons } = start(3_600);
+  await bench.run(markers[0].take('manual'));
+  await bench.clock.advance(150_000);
+  expect(await reasons()).toEqual(['manual']);
+});
+
 async function reportOf({ store, deps }, bench) {
   const { status, headline, advice, lastMarkAgeMs } = await bench.run(
     store.health.status().checkHealth(),

@@ -10,7 +10,7 @@ import { positionOf, type Mark, type MarkLog } from './mark-log.ts';
 export interface MarkerDeps {
   readonly coordinator: Pick<Deps, 'clock' | 'log' | 'random' | 'gatewayId'>;
   readonly cluster: Cluster;
-  readonly marks: Pick<MarkLog, 'add'>;
+  readonly marks: Pick<MarkLog, 'add' | 'latest'>;
   readonly cutOptions: Omit<CutOptions, 'keyspaces'>;
 }
 
@@ -18,6 +18,8 @@ export interface MarkerDeps {
 const requestIntervalMs = 10_000;
 /** The longest time that a request waits for its mark. */
 const maxWaitMs = 1_000;
+/** A mark pauses writes, so a new gateway warms up before it takes one that is due. */
+const catchUpAfterMs = 120_000;
 
 /** Takes marks periodically and on request. */
 export class Marker {
@@ -41,13 +43,26 @@ export class Marker {
     return mark;
   }
 
-  /** Takes a mark every `everyMs`, on the one gateway that holds the lease. */
+  /**
+   * Takes a mark every `everyMs`, on the one gateway that holds the lease. Gateways may restart more often than that,
+   * so each also checks early whether a mark is due.
+   */
   start(everyMs: number): Loop {
-    const { clock, log, gatewayId } = this.#deps.coordinator;
+    const { coordinator, marks } = this.#deps;
+    const { clock, log, gatewayId } = coordinator;
     const lease = this.#lease('marks', gatewayId, 2 * everyMs);
-    return repeat({ clock, log, name: 'marks', everyMs, isSteady: true }, async () => {
+    const takeIfHolder = async (): Promise<void> => {
       if (await lease.acquire()) await this.take('periodic');
+    };
+    const options = { clock, log, name: 'marks', isSteady: true } as const;
+    const periodic = repeat({ ...options, everyMs }, takeIfHolder);
+    if (everyMs <= catchUpAfterMs) return periodic;
+    const early = repeat({ ...options, everyMs: catchUpAfterMs }, async () => {
+      const last = await marks.latest();
+      if (!last || clock.nowMs() - last.atMs >= everyMs) await takeIfHolder();
+      early.stop();
     });
+    return { stop: () => [periodic, early].forEach((loop) => loop.stop()) };
   }
 
   /**
