@@ -2,12 +2,13 @@ import { expect, test } from '@jest/globals';
 import { AcceptDelay } from '../../src/api/gateway/accept-delay.ts';
 
 /** Each `c` is a tick of 200 ms that accepts a connection, and each `.` one that does not. */
-function acceptDuring(ticks: string) {
+function acceptDuring(ticks: string, inputDelayMs = 0) {
   const tasks = [];
   let nowMs = 0;
   const delay = new AcceptDelay({
     endOfTick: (task) => tasks.push(task),
     monotonicMs: () => nowMs,
+    inputDelayMs: () => inputDelayMs,
   });
   let socket;
   for (const tick of ticks) {
@@ -27,6 +28,15 @@ test.each([
 ])('the wait of a connection %s', (_, ticks, waitedMs) => {
   const { waitOfNextRequest } = acceptDuring(ticks);
   expect([waitOfNextRequest(), waitOfNextRequest()]).toEqual([waitedMs, 0]);
+});
+
+test.each([
+  ['alone', 'c', 300],
+  ['behind three others', 'cccc', 900],
+  ['behind many, up to the limit', 'c'.repeat(30), 1_000],
+])('a connection %s also waits for the event loop', (_, ticks, waitedMs) => {
+  const { waitOfNextRequest } = acceptDuring(ticks, 150);
+  expect([waitOfNextRequest(), waitOfNextRequest()]).toEqual([waitedMs, 150]);
 });
 
 test('nothing keeps the event loop turning once no connection arrives', () => {

@@ -1,22 +1,25 @@
 import type { Clock } from '../../base/runtime/clock.ts';
+import { maxInputDelayMs } from '../../base/runtime/input-delay.ts';
 
-/** Limits the error of the estimate, and how long a connection may stay idle before its wait stops counting. */
-const maxDelayMs = 1_000;
+type DelayClock = Pick<Clock, 'endOfTick' | 'monotonicMs' | 'inputDelayMs'>;
+
+/** The wait of a connection stops counting once it has been idle for this long. */
+const maxIdleMs = 1_000;
 
 /**
- * Estimates how long a request waited for its connection to be accepted, so that its timeout covers that time.
+ * Estimates how long a request waited to be accepted and read, so that its timeout covers that time.
  *
  * Node accepts one connection per tick, and the ticks of a gateway that has just started can take 200 ms, just when all
  * its clients reconnect. The kernel does not say when a connection arrived, so this assumes that it has waited since the
  * start of the current run of ticks that each accepted one.
  */
 export class AcceptDelay {
-  readonly #clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>;
+  readonly #clock: DelayClock;
   readonly #accepted = new WeakMap<object, { readonly atMs: number; readonly waitedMs: number }>();
   #runStartMs: number | undefined;
   #hasAccepted = false;
 
-  constructor(clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>) {
+  constructor(clock: DelayClock) {
     this.#clock = clock;
   }
 
@@ -24,19 +27,24 @@ export class AcceptDelay {
     const atMs = this.#clock.monotonicMs();
     this.#hasAccepted = true;
     if (this.#runStartMs === undefined) {
-      this.#runStartMs = atMs;
+      this.#runStartMs = atMs - this.#inputDelayMs();
       this.#watchRun();
-    } else
-      this.#accepted.set(socket, { atMs, waitedMs: Math.min(atMs - this.#runStartMs, maxDelayMs) });
+    }
+    if (atMs > this.#runStartMs)
+      this.#accepted.set(socket, { atMs, waitedMs: atMs - this.#runStartMs });
   }
 
-  /** Returns the arrival time of a request that has just been read. Only a connection's first request has waited. */
+  /** Returns the arrival time of a request that has just been read. Only a connection's first one waited to be accepted. */
   arrivalOn(socket: object): number {
     const nowMs = this.#clock.monotonicMs();
     const accepted = this.#accepted.get(socket);
-    if (!accepted) return nowMs;
-    this.#accepted.delete(socket);
-    return nowMs - accepted.atMs < maxDelayMs ? nowMs - accepted.waitedMs : nowMs;
+    if (accepted) this.#accepted.delete(socket);
+    const acceptMs = accepted && nowMs - accepted.atMs < maxIdleMs ? accepted.waitedMs : 0;
+    return nowMs - Math.min(acceptMs + this.#inputDelayMs(), maxInputDelayMs);
+  }
+
+  #inputDelayMs(): number {
+    return this.#clock.inputDelayMs?.() ?? 0;
   }
 
   #watchRun(): void {

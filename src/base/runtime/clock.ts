@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks';
+import { InputDelay } from './input-delay.ts';
 
 /**
  * Injected source of time and timers, so that the simulator can run the same code in virtual time. Code outside
@@ -25,9 +26,17 @@ export interface Clock {
   sleep(delayMs: number, until?: Promise<unknown>): Promise<void>;
   /** Runs `task` at the end of the current event loop tick, when batches are flushed. */
   endOfTick(task: () => void): void;
+  /** Estimates how long a message that has just been read waited for the event loop. See `InputDelay`. */
+  inputDelayMs?(): number;
 }
 
 export type Cancel = () => void;
+
+const inputDelay = new InputDelay({
+  monotonicMs: () => performance.now(),
+  idleMs: () => performance.nodeTiming.idleTime,
+  afterReading: (task) => void setImmediate(task).unref(),
+});
 
 /** Timers from `after` do not keep the process alive. */
 export const systemClock: Clock = {
@@ -41,6 +50,7 @@ export const systemClock: Clock = {
       until?.then(cancel, cancel);
     }),
   endOfTick: (task) => void setImmediate(task),
+  inputDelayMs: () => inputDelay.estimateMs(),
 };
 
 /** Node fires a longer timer at once. */

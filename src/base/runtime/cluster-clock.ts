@@ -75,6 +75,7 @@ export class ClusterClock {
         local.afterBackground?.(delayMs, task) ?? local.after(delayMs, task),
       sleep: (delayMs, until) => local.sleep(delayMs, until),
       endOfTick: (task) => local.endOfTick(task),
+      inputDelayMs: () => local.inputDelayMs?.() ?? 0,
     };
   }
 

@@ -65,10 +65,11 @@ export function prepareOperation(
   if (source === undefined) throw badInput('Request must include a "query".', 'query');
   const header = (name: string): string | undefined =>
     getConnectionParam(connectionParams, name) ?? getString(request.headers, name);
+  const { clock } = deps.services;
   const options: RequestOptions = {
     principal,
     transport: 'websocket',
-    arrival: { arrivedMs: deps.services.clock.monotonicMs(), isClosed },
+    arrival: { arrivedMs: clock.monotonicMs() - (clock.inputDelayMs?.() ?? 0), isClosed },
     unreservedBytes: message.length + estimateParseOverhead(message),
     preferences: parsePreferences(header, payload.extensions),
     variablesSource: () => memberAt(rootSource(message), ['payload', 'variables']),
