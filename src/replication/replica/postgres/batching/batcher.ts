@@ -4,6 +4,7 @@ import { ReadOnlyError, ReplicaError, responseDropped, StaleTopologyError } from
 import { connect, type Connection, NotMigratedError } from '../connection/connection.ts';
 import { sqlStateOf, toReplicaError } from '../connection/errors.ts';
 import { FairQueue } from './fair-queue.ts';
+import { flushInTurn } from './flush-queue.ts';
 import type { BatcherOptions } from './batcher-options.ts';
 import {
   committedXid,
@@ -150,7 +151,7 @@ export class Batcher {
   #scheduleFlush(): void {
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
-    this.#options.clock.endOfTick(() => {
+    flushInTurn(this.#options.clock, () => {
       this.#isFlushScheduled = false;
       this.#flush();
     });
@@ -393,6 +394,6 @@ export class Batcher {
         connection?.destroy();
       }
     }
-    if (this.#queue.size > 0) this.#flush();
+    if (this.#queue.size > 0) this.#scheduleFlush();
   }
 }
