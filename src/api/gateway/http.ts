@@ -6,7 +6,7 @@ import {
 } from 'node:http';
 import { StoreError } from '../../base/errors.ts';
 import type { Api } from '../graphql/engine.ts';
-import { AcceptDelay } from './accept-delay.ts';
+import { ArrivalEstimator } from './arrival-estimator.ts';
 import { appPathOf, pathOf } from './api-paths.ts';
 import { createConsoleServer } from './console.ts';
 import { createEndpoint, type Endpoint } from './endpoint.ts';
@@ -51,7 +51,7 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
   let isDraining = false;
   const responses = new OpenResponses();
   const scheduler = new RequestScheduler(clock);
-  const acceptDelay = new AcceptDelay(clock);
+  const arrivals = new ArrivalEstimator(clock);
   deps.admission.budget.queue.schedule = (task) => scheduler.schedule(task);
   const route = createRouter({
     endpoint,
@@ -66,7 +66,7 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
     (request, response: TimedResponse) => {
       // Only pipelining can make the backlog longer than the number of connections. Such a response has no socket yet.
       if (scheduler.isFlooded && !response.socket) return void request.socket.destroy();
-      response.arrivedMs = acceptDelay.arrivalOn(request.socket);
+      response.arrivedMs = arrivals.arrivalOn(request.socket);
       responses.add(response);
       if (isDraining) responses.closeAfter(response);
       scheduler.schedule(() => {
@@ -79,7 +79,7 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
     },
   ).on('connection', (socket) => {
     scheduler.onConnection();
-    acceptDelay.onConnection(socket);
+    arrivals.onConnection(socket);
   });
   const idle = new IdleConnections(server);
   endpoint.attach(server);

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { AcceptDelay } from '../../src/api/gateway/accept-delay.ts';
+import { ArrivalEstimator } from '../../src/api/gateway/arrival-estimator.ts';
 
 /** Each `c` is a tick of 200 ms that accepts a connection, and each `.` one that does not. */
 function acceptDuring(ticks: string, inputDelayMs = 0) {
   const tasks = [];
   let nowMs = 0;
-  const delay = new AcceptDelay({
+  const delay = new ArrivalEstimator({
     endOfTick: (task) => tasks.push(task),
     monotonicMs: () => nowMs,
     inputDelayMs: () => inputDelayMs,

@@ -13,7 +13,7 @@ const maxIdleMs = 1_000;
  * its clients reconnect. The kernel does not say when a connection arrived, so this assumes that it has waited since the
  * start of the current run of ticks that each accepted one.
  */
-export class AcceptDelay {
+export class ArrivalEstimator {
   readonly #clock: DelayClock;
   readonly #accepted = new WeakMap<object, { readonly atMs: number; readonly waitedMs: number }>();
   #runStartMs: number | undefined;
