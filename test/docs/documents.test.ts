@@ -6,7 +6,7 @@ import { deadLinks } from '../support/markdown-links.ts';
 import { parts } from '../tidy/layers.ts';
 import { missingSourceFiles } from './paths.ts';
 
-/** Checks that the links and commands in Markdown files exist. */
+/** Checks that the links and commands in Markdown files exist, and that models come first. */
 const root = new URL('../../', import.meta.url).pathname;
 const documents = [
   ...readdirSync(root).filter((path) => path.endsWith('.md')),
@@ -29,6 +29,17 @@ function unknownCommands(text: string): readonly string[] {
       (file) => !existsSync(join(root, file)),
     ),
   ];
+}
+
+/**
+ * The key-value operations in the examples that precede a page's section on keys and values. A keyspace with a capital
+ * letter is a model.
+ */
+function earlyKeyValueExamples(text: string): readonly string[] {
+  const [before = ''] = text.split(/^## (?:Use k|K)eys and values$/m);
+  return [...before.matchAll(/^```graphql\n(.*?)^```/gms)].flatMap(
+    ([, code = '']) => code.match(/\w+(?=\(\s*keyspace:(?! "[A-Z]))/g) ?? [],
+  );
 }
 
 test('every relative link and anchor resolves', () => {
@@ -70,6 +81,22 @@ test('ARCHITECTURE.md shows the layers that the structure test enforces', () => 
     rows.map((folders, index) => (index === 0 ? [part, ...folders] : folders)),
   );
   expect(shown).toEqual(enforced);
+});
+
+test('the manual shows models before keys and values', () => {
+  const [typed = '', keyValue] = textOf('docs/README.md').split('### Keys and values');
+  expect(keyValue).not.toMatch(/^### /m);
+  const early = [...typed.matchAll(/\]\(([\w/-]+\.md)\)/g)].flatMap(([, path]) =>
+    earlyKeyValueExamples(textOf(`docs/${path}`)).map((name) => `${path}: ${name}`),
+  );
+  expect(early).toEqual([]);
+  expect(textOf('docs/guides/access-rules.md').split('```')[1]).toContain('@allow');
+});
+
+test('control: a key-value example is detected unless it is in its section', () => {
+  const example = '```graphql\n{ get(keyspace: "notes", key: "a") { value } }\n```\n';
+  expect(earlyKeyValueExamples(`${example}## Keys and values\n`)).toEqual(['get']);
+  expect(earlyKeyValueExamples(`## Keys and values\n${example}`)).toEqual([]);
 });
 
 test('control: dead links and unknown commands are detected', () => {
