@@ -159,10 +159,11 @@ for task in book print; do npx quorate put Task $task '{"boardId": "launch"}'; d
     }, waitMs);
   const tasks = ['book', 'print'].map((id) => ({ id, board: { name: 'Launch' } }));
   await expectTasks(tasks);
-  const [deletion, dryRun, revert] = parseExamples(step);
+  const [deletion, listBoards, listTasks, revert] = parseExamples(step);
   await ci.run(deletion);
   await expectTasks([]);
-  await ci.run({ ...dryRun, expected: '… "launch" …' });
+  await ci.run({ ...listBoards, expected: '… "launch" …' });
+  await ci.run({ ...listTasks, expected: '… "book" … "print" …' });
   await expectTasks([]);
   await ci.run(revert);
   await expectTasks(tasks);

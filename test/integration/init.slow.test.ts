@@ -156,6 +156,28 @@ withRegistry('a project that "quorate init" creates from a checkout', () => {
     expect((await fetch(new URL(name, url))).status).toBe(403);
   });
 
+  test(
+    'passes the type check with the list that the React quick start adds',
+    async () => {
+      const guide = fs.readFileSync(
+        new URL('../../docs/guides/react-quick-start.md', import.meta.url),
+        'utf8',
+      );
+      for (const [, name, code] of guide.matchAll(/file (up-next\S+) -->\s+```\w+\n(.*?)```/gs))
+        fs.writeFileSync(join(project, 'src', name), code);
+      const [element] = guide.match(/<UpNext .*?\/>/);
+      change('src/app.tsx', /^/, "import { UpNext } from './up-next.tsx';\n");
+      change('src/app.tsx', /<Todos .*\/>/, `$&${element}`);
+      await eventually(
+        async () => expect(read('src/api.generated.ts')).toContain('UpNextDocument'),
+        waitMs,
+      );
+      expect(read('src/app.tsx')).toContain(element);
+      await run(project, 'npx', '--no', '--', 'tsc');
+    },
+    installTimeoutMs,
+  );
+
   test('regenerates the types when the schema is saved', async () => {
     expect(shippedTypes).not.toContain('priority');
     change('schema.graphql', 'isDone:', 'priority: Int\n  isDone:');
