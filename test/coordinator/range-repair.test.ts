@@ -19,7 +19,7 @@ test('a range repair that fails in the first region also handles the failures in
   for (const replica of replicas) replica.swap = () => Promise.reject(new Error('no connection'));
 
   const startMs = bench.clock.monotonicMs();
-  const repair = repairKey({
+  const repair = repairKey(bench.clock, {
     key,
     cell: entry.cell,
     plan: { need: 4, writeBack: true, startMs, deadlineMs: startMs + 1_000 },

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from '@jest/globals';
 import { digestOf } from '../../src/replication/causality/cell-codec.ts';
 import {
   emptyCell,
+  withOutcome,
   seenNothing,
   seenOf,
   write,
@@ -119,5 +120,23 @@ describe('joinInto', () => {
     expect(await newest(2)).toMatchObject({ wrote: true });
     expect(await newest(1)).toMatchObject({ status: 'joined', wrote: false });
     expect(await held()).toEqual(cell(2));
+  });
+
+  test('ends although blind upserts keep changing a row that holds its cell', async () => {
+    const record = { fingerprint: 'f', applied: true, atUs: 1 };
+    const cell = withOutcome(createLwwCell(version('g', 1)), 'first', record);
+    await joinInto(replica, { ref, cell, convergence: lastWriteWins }, options());
+    // Like Postgres after a blind upsert, the row keeps its outcomes under a digest that ignores them.
+    let counter = 1;
+    replica.swap = async () => {
+      const newer = createLwwCell(version('other', (counter += 1)));
+      const current = { cell: { ...newer, outcomes: cell.outcomes }, digest: digestOf(newer) };
+      return { status: 'mismatch', current: { ...current, promised: 0 } };
+    };
+    const join = (sent) =>
+      joinInto(replica, { ref, cell: sent, convergence: lastWriteWins }, options());
+    expect(await join(cell)).toMatchObject({ status: 'joined', wrote: false });
+    expect(counter).toBe(3);
+    await expect(join(withOutcome(cell, 'second', record))).rejects.toThrow('too much contention');
   });
 });

@@ -84,13 +84,22 @@ export async function joinInto(
   const { ref, cell, convergence } = request;
   assertNotTrimmed(cell);
   if (cell.context.size === 0) return { status: 'joined', cell, wrote: false };
-  const stamp = convergence.stampOf(cell);
-  // A cell with outcomes needs a swap, because a blind upsert cannot merge them with the stored ones.
-  if (stamp !== '' && !cell.outcomes && !request.swaps && !hasCandidates(cell)) {
-    const result = await store.keepNewest(ref, { cell, stamp }, options);
+  if (isBlind(request)) {
+    const result = await store.keepNewest(ref, { cell, stamp: convergence.stampOf(cell) }, options);
     if (!mayStillWin(convergence, result)) return { status: 'joined', cell, wrote: result.stored };
   }
   return joinBySwap(store, request, options);
+}
+
+/** Reports whether the join starts with a blind upsert. That cannot merge a cell's outcomes with the stored ones. */
+export function isBlind({ cell, convergence, swaps }: JoinRequest): boolean {
+  const hasStamp = convergence.isLww && cell.siblings.length > 0;
+  return hasStamp && !cell.outcomes && !swaps && !hasCandidates(cell);
+}
+
+/** Reports whether `cell` adds nothing to `stored`. Any join drops expired records, so that does not count. */
+export function holds({ join }: Convergence, stored: Cell, cell: Cell): boolean {
+  return digestOf(join(stored, cell)) === digestOf(join(stored, stored));
 }
 
 /** Reports whether a version that lost a blind upsert must be merged anyway, because the winner may be provisional. */
@@ -114,7 +123,10 @@ async function joinBySwap(
     if (blockingBallot)
       return { status: 'refused', promised: blockingBallot, appliedOrdinary: false };
     const next = convergence.join(assumed.cell, cell);
-    if (digestOf(next) === observed?.digest)
+    if (
+      observed &&
+      (digestOf(next) === observed.digest || isHeldAnyway(request, observed, attempt))
+    )
       return { status: 'joined', cell: next, wrote: false, promised: observed.promised };
     const swap = buildSwap(request, assumed, next);
     const result = await store.swap(ref, swap, options);
@@ -140,6 +152,15 @@ async function joinBySwap(
     `too much contention: the key changed during each of ${maxAttempts} merge attempts`,
     false,
   );
+}
+
+/**
+ * A blind upsert leaves a digest that ignores the row's outcomes. A join tries to correct it, but gives up if the row
+ * keeps changing, provided that it has nothing else to add.
+ */
+function isHeldAnyway(request: JoinRequest, observed: StoredCell, failedSwaps: number): boolean {
+  const { cell, convergence, accept } = request;
+  return failedSwaps > 1 && convergence.isLww && !accept && holds(convergence, observed.cell, cell);
 }
 
 function buildSwap(

@@ -8,7 +8,8 @@ import type { Log } from '../../base/runtime/log.ts';
 import type { Metrics } from '../../base/runtime/metrics.ts';
 import { Slots } from '../../base/runtime/slots.ts';
 import { ComparisonBudget } from './comparison-budget.ts';
-import { joinInto, type JoinOutcome } from './join-into.ts';
+import type { JoinOutcome } from './join-into.ts';
+import { joinInTurn } from './join-queue.ts';
 import { AbandonedPromises, type RunRound } from './abandoned-promises.ts';
 import { needFullRead } from '../causality/trimmed-cell.ts';
 
@@ -136,7 +137,7 @@ export class ReadRepair {
     const join = (guess?: StoredCell): Promise<JoinOutcome | undefined> => {
       const deadlineMs = guess ? job.deadlineMs : clock.monotonicMs() + repairTimeoutMs;
       const request = { ref, convergence, cell, ...(guess ? { guess } : {}) };
-      return joinInto(store, request, { deadlineMs }).catch(() => undefined);
+      return joinInTurn(clock, store, request, { deadlineMs }).catch(() => undefined);
     };
     const outcome = await join(stored);
     metrics.repairs.inc({ kind: 'background', result: outcome?.status ?? 'failed' });

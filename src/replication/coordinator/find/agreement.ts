@@ -1,6 +1,7 @@
 import { emptyCell, join, ordinaryPart, type Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
-import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
+import type { JoinOutcome } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import { IndexNotReadyError } from '../../replica/replica.ts';
 import { isJoined, joinedCellsOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
@@ -151,7 +152,7 @@ async function collectStates(
     const stored = await replica.read(key.ref, options);
     return digestOf(join(stored.cell, cell)) === stored.digest
       ? { status: 'joined', cell: stored.cell, wrote: false }
-      : joinInto(replica, { ...key, cell, guess: stored }, options);
+      : joinInTurn(deps.clock, replica, { ...key, cell, guess: stored }, options);
   };
   const round = await scatter(sortByHealth(targetsFor(plan, key.targets), 'read'), {
     clock: deps.clock,

@@ -1,6 +1,7 @@
+import type { Clock } from '../../../base/runtime/clock.ts';
 import type { Cell } from '../../causality/cell.ts';
 import { descendsFrom } from '../../paxos/lineage.ts';
-import { joinInto } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import type { Replica, StoredCell } from '../../replica/replica.ts';
 import { atLeast } from '../at-least.ts';
 import type { PlacedKey, Plan } from '../plan.ts';
@@ -22,20 +23,17 @@ export interface KeyRepair {
  * Writes one key back to a quorum. Returns the IDs of the repaired replicas, and whether the cell may be shown. It may
  * not if too few replicas accept it, or one of its writes is being resolved.
  */
-export async function repairKey({
-  key,
-  plan,
-  cell,
-  behind,
-  needed,
-}: KeyRepair): Promise<{ isSettled: boolean; repaired: readonly string[] }> {
+export async function repairKey(
+  clock: Clock,
+  { key, plan, cell, behind, needed }: KeyRepair,
+): Promise<{ isSettled: boolean; repaired: readonly string[] }> {
   const repaired: string[] = [];
   const repairedCells: Cell[] = [];
   const isBeingResolved = unresolvedWriteIds(cell, []).length > 0;
   const joins = isBeingResolved
     ? []
     : behind.map(async ({ replica, stored }) => {
-        const outcome = await joinInto(replica, { ...key, cell, guess: stored }, plan);
+        const outcome = await joinInTurn(clock, replica, { ...key, cell, guess: stored }, plan);
         const accepts = outcome.status === 'joined' && descendsFrom(outcome.cell, cell);
         if (!accepts) return false;
         repaired.push(replica.id);

@@ -301,7 +301,7 @@ class RangeMerge {
 
   async #repair(key: string, args: Omit<KeyRepair, 'key' | 'plan'>): Promise<Cell> {
     const repair = { ...args, key: this.#placed.placeKey(key), plan: this.#plan };
-    const { isSettled, repaired } = await repairKey(repair);
+    const { isSettled, repaired } = await repairKey(this.#deps.clock, repair);
     for (const id of repaired) this.#repaired.add(id);
     // A read can use another replica, finish a consensus round or a write resolution, and name the cause of a failure.
     if (!isSettled) return this.#readInFull(key);

@@ -1,7 +1,7 @@
 import { emptyCell, type Cell } from '../../causality/cell.ts';
 import { digestOf } from '../../causality/cell-codec.ts';
 import { cannot, StoreError } from '../../../base/errors.ts';
-import { joinInto } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import { converge } from '../../repair/read-repair.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
@@ -110,7 +110,7 @@ async function replicateOnce(
     clock: deps.clock,
     plan,
     initialCalls: key.targets.length,
-    call: ({ replica }) => joinInto(replica, { ...key, cell }, plan),
+    call: ({ replica }) => joinInTurn(deps.clock, replica, { ...key, cell }, plan),
     accepts: isJoined,
   });
   if (round.verdict !== 'met')

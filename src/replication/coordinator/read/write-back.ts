@@ -1,6 +1,7 @@
 import type { Cell } from '../../causality/cell.ts';
 import { descendsFrom } from '../../paxos/lineage.ts';
-import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
+import type { JoinOutcome } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import type { ReplicaCopy } from '../../repair/read-repair.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import { joinedCellsOf } from '../attempt.ts';
@@ -68,7 +69,7 @@ export async function writeBack(
     hedge: deps.hedging.forCall('write'),
     call: async ({ replica }) => {
       const guess = staleById.get(replica.id);
-      return joinInto(replica, { ...key, cell, ...(guess ? { guess } : {}) }, plan);
+      return joinInTurn(deps.clock, replica, { ...key, cell, ...(guess ? { guess } : {}) }, plan);
     },
     accepts,
   });

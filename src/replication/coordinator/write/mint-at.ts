@@ -189,7 +189,7 @@ async function pollMintOutcome(
     // Without its record, a version with this ID is from an earlier use of the idempotency key.
     const lacksRecord = change.retryable && !cell.outcomes?.has(change.retryable.id);
     if (!lacksRecord && cell.siblings.some((version) => carriesWrite(version, change.writeId)))
-      return recoveredMint(cell);
+      return recoveredMint(clock, cell);
     const { incarnation } = replica;
     // If the row was emptied, the version may have been minted here and handed over since.
     const isSameIncarnation = incarnation !== undefined && incarnation === before.incarnation;

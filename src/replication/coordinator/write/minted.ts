@@ -1,6 +1,8 @@
+import type { Clock } from '../../../base/runtime/clock.ts';
 import { type Cell, latestUs } from '../../causality/cell.ts';
 import { keepSiblings } from '../../causality/convergence.ts';
-import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
+import type { JoinOutcome } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import { absentCell, type CellRef, type Replica } from '../../replica/replica.ts';
 import type { PendingDeletion } from '../../repair/retirement/deletion-marker.ts';
 import type { CachedCell } from './cell-cache.ts';
@@ -14,16 +16,17 @@ export interface Minted {
 }
 
 /** Wraps a cell that polling found on the minting replica. */
-export function recoveredMint(cell: Cell): Minted {
-  return createMinted({ cell, previous: absentCell });
+export function recoveredMint(clock: Clock, cell: Cell): Minted {
+  return createMinted({ clock, cell, previous: absentCell });
 }
 
 export function createMinted(args: {
+  readonly clock: Clock;
   readonly cell: Cell;
   readonly previous: CachedCell;
   readonly deletion?: PendingDeletion | undefined;
 }): Minted {
-  const { cell, previous } = args;
+  const { clock, cell, previous } = args;
   const forwards = new Map<string, { untilMs: number; outcome: Promise<JoinOutcome> }>();
   const hasExpired =
     cell.outcomes && expiredRecords(cell.outcomes, latestUs(cell.context)).length > 0;
@@ -45,7 +48,7 @@ export function createMinted(args: {
       const deletion = args.deletion?.ref.epoch === ref.epoch ? args.deletion : undefined;
       const send = async (): Promise<JoinOutcome> => {
         const retiresAs = deletion?.retiresAs;
-        const joined = await joinInto(replica, { ...request, retiresAs }, { deadlineMs });
+        const joined = await joinInTurn(clock, replica, { ...request, retiresAs }, { deadlineMs });
         deletion?.recordJoin(replica, joined);
         return joined;
       };

@@ -229,7 +229,7 @@ export class Minter {
       }
       const deletion = this.#deletions.track(site.ref, cell, site);
       deletion?.recordHolder(queue.replica);
-      const minted = createMinted({ cell, previous: current, deletion });
+      const minted = createMinted({ clock: this.#clock, cell, previous: current, deletion });
       this.#cache.set(name, withCell(current, cell));
       for (const { resolve } of applied) resolve(minted);
       for (const [{ reject }, error] of rejected) reject(error);

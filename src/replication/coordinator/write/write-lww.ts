@@ -4,7 +4,8 @@ import { createLwwCell } from '../../causality/convergence.ts';
 import { isFenced } from '../../causality/outcomes.ts';
 import { uncertainName } from '../../causality/write-id.ts';
 import type { StoreError } from '../../../base/errors.ts';
-import { joinInto, mayStillWin } from '../../repair/join-into.ts';
+import { mayStillWin } from '../../repair/join-into.ts';
+import { joinInTurn, waitForTurn } from '../../repair/join-queue.ts';
 import type { KeepResult } from '../../replica/replica.ts';
 import { outcomeOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
@@ -81,11 +82,14 @@ async function storeLww(
   const finalize = change.isProvisional && finalizerOf(deps, key, change.writeId);
   const store = async ({ replica }: Target): Promise<KeepResult & { cell?: Cell }> => {
     if (!cell.outcomes) {
+      const waiting = waitForTurn(replica, { ref: key.ref, cell }, options);
+      if (waiting) await waiting;
       const result = await replica.keepNewest(key.ref, next, options);
       if (result.stored) deletion?.recordHolder(replica);
       if (!mayStillWin(key.convergence, result)) return result;
     }
-    const joined = await joinInto(replica, { ...key, cell, guess, swaps: true }, options);
+    const request = { ...key, cell, guess, swaps: true } as const;
+    const joined = await joinInTurn(deps.clock, replica, request, options);
     deletion?.recordJoin(replica, joined);
     if (joined.status !== 'joined') return { stored: false };
     if (finalize) finalize(replica.id, joined.cell);
