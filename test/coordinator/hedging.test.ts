@@ -23,8 +23,8 @@ beforeEach(async () => {
 });
 
 const get = (level: 'ONE' | 'QUORUM') => bench.store.get(me, { keyspace: 'carts', key }, { level });
-const put = (level: 'ONE' | 'QUORUM') =>
-  bench.run(bench.store.put(me, { keyspace: 'carts', key, value: '1' }, { level }));
+const put = (level: 'ONE' | 'QUORUM', name = key) =>
+  bench.run(bench.store.put(me, { keyspace: 'carts', key: name, value: '1' }, { level }));
 const everyone = (afterMs: number) => {
   for (const replica of bench.replicas) replica.all({ afterMs });
 };
@@ -131,7 +131,9 @@ describe('a replica with 500 ms of latency', () => {
     for (let index = 0; index < 5; index += 1) await put('QUORUM');
     first.fate = () => ({ afterMs: 500 });
     for (let index = 0; index < 16; index += 1) await bench.run(get('QUORUM'));
-    for (let index = 0; index < 10; index += 1) await put('QUORUM').catch(() => undefined);
+    // Writes to one key would share their calls, and so give too few samples.
+    for (let index = 0; index < 10; index += 1)
+      await put('QUORUM', `k${index}`).catch(() => undefined);
     await bench.quiet();
     for (const ask of [() => get('QUORUM'), () => get('ONE'), () => put('QUORUM')]) {
       expect((await timed(ask)).ms).toBe(0);

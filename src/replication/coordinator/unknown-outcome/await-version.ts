@@ -11,7 +11,8 @@ import { PI } from '../../causality/dot.ts';
 import { isResolvedAsNever } from '../../causality/outcomes.ts';
 import { badInput, StoreError } from '../../../base/errors.ts';
 import { noOperation } from '../../paxos/proposer.ts';
-import { joinInto, type JoinOutcome } from '../../repair/join-into.ts';
+import type { JoinOutcome } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import type { StoredCell } from '../../replica/replica.ts';
 import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
@@ -150,7 +151,12 @@ async function replicateCell(
       call: async (target): Promise<JoinOutcome> => {
         const guess = guesses.get(target);
         if (guess?.digest === digest) return { status: 'joined', cell, wrote: false };
-        return joinInto(target.replica, { ...key, cell, ...(guess ? { guess } : {}) }, plan);
+        return joinInTurn(
+          deps.clock,
+          target.replica,
+          { ...key, cell, ...(guess ? { guess } : {}) },
+          plan,
+        );
       },
       accepts: isJoined,
     });

@@ -1,5 +1,5 @@
 import { emptyCell, ordinaryPart, type Cell } from '../../causality/cell.ts';
-import { joinInto } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import { isJoined, joinedCellsOf } from '../attempt.ts';
 import type { Deps } from '../deps.ts';
 import { readError } from '../errors.ts';
@@ -32,7 +32,7 @@ export async function exchangeWithRegions(
     clock: deps.clock,
     plan: regional,
     initialCalls: key.targets.length,
-    call: ({ replica }) => joinInto(replica, { ...key, cell }, plan),
+    call: ({ replica }) => joinInTurn(deps.clock, replica, { ...key, cell }, plan),
     accepts: isJoined,
   });
   if (round.verdict !== 'met')

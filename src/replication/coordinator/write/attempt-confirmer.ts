@@ -12,7 +12,7 @@ import {
   unsharedRecords,
 } from '../../causality/record-retention.ts';
 import type { Confirmed } from '../../merging/document.ts';
-import { joinInto } from '../../repair/join-into.ts';
+import { joinInTurn } from '../../repair/join-queue.ts';
 import { refName } from '../../replica/cell-ref.ts';
 import { deadlineIn } from '../../../base/runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
@@ -101,7 +101,7 @@ export class AttemptConfirmer {
     );
     await Promise.all(
       targets.map(({ replica }, index) =>
-        joinInto(replica, { ...key, cell, guess: copies[index] }, options),
+        joinInTurn(this.#deps.clock, replica, { ...key, cell, guess: copies[index] }, options),
       ),
     );
   }
