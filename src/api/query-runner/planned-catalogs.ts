@@ -1,17 +1,17 @@
 import { StoreError } from '../../base/errors.ts';
 import type { Index } from '../../data/metadata/indexes/index-record.ts';
+import type { Keyspace } from '../../data/metadata/keyspaces/keyspace.ts';
 import type { Model } from '../../data/models/model.ts';
-import type { Caller, Store } from '../../data/service/store.ts';
+
+type FindKeyspace = (name: string) => Promise<Keyspace | undefined>;
 
 /** The indexes that one field has planned with. It reads them by name, and a push can pass a name to another index. */
 export class PlannedCatalogs {
-  readonly #store: Pick<Store, 'keyspace'>;
-  readonly #caller: Caller;
+  readonly #findKeyspace: FindKeyspace;
   readonly #known = new Map<string, readonly Index[]>();
 
-  constructor(store: Pick<Store, 'keyspace'>, caller: Caller) {
-    this.#store = store;
-    this.#caller = caller;
+  constructor(findKeyspace: FindKeyspace) {
+    this.#findKeyspace = findKeyspace;
   }
 
   async of({ name }: Model): Promise<readonly Index[]> {
@@ -46,6 +46,6 @@ export class PlannedCatalogs {
   }
 
   async #current(name: string): Promise<readonly Index[]> {
-    return (await this.#store.keyspace(this.#caller, name))?.indexes ?? [];
+    return (await this.#findKeyspace(name))?.indexes ?? [];
   }
 }

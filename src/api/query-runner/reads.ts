@@ -130,6 +130,16 @@ export class QueryReads {
     this.#yieldedMs = this.#times.startMs;
   }
 
+  get deadlineMs(): number {
+    return this.#times.deadlineMs;
+  }
+
+  /** Returns the call with the time that remains of its own timeout, if it has one. */
+  withTimeLeft(call: Call): Call {
+    if (call.options.timeoutMs === undefined) return call;
+    return withTimeLeft(call, Math.ceil(this.#times.deadlineMs - this.#deps.clock.monotonicMs()));
+  }
+
   /** Whether half of the time has passed. */
   get isLate(): boolean {
     const { startMs, deadlineMs } = this.#times;
@@ -345,7 +355,7 @@ export class QueryReads {
       refusesStale: isRereading ?? base.refusesStale,
       bypassesCache: this.#rows >= maxCachedRows || base.bypassesCache,
     };
-    return options.timeoutMs === undefined ? call : withTimeLeft(call, leftMs);
+    return this.withTimeLeft(call);
   }
 
   #scanFlagsFor({ omitValues }: ReadContext): ScanFlags {

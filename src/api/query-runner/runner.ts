@@ -134,7 +134,7 @@ async function attempt<Result>(
   const budget = shared.forField();
   const reads = new QueryReads(deps, budget, call, flags);
   const [retries, reports] = [new Retries(contender?.contest.unavailable), new PlanReports(plans)];
-  const catalogs = new PlannedCatalogs(store, caller);
+  const catalogs = new PlannedCatalogs((name) => store.keyspace(caller, name, reads.deadlineMs));
   const usable = (of: Model, stored: readonly Index[]): readonly ModelIndex[] =>
     usableIndexes(of, stored).filter(
       (index) => retries.allows(of, index.name) && canUseIndex(caller, of, index),
@@ -153,7 +153,10 @@ async function attempt<Result>(
       budget,
       memory,
       indexesOf: async (of) => (of === model ? indexes : usable(of, await catalogs.of(of))),
-      readableOf: caller.role === 'USER' ? (of) => readableOf(store, call, of) : undefined,
+      readableOf:
+        caller.role === 'USER'
+          ? (of) => readableOf(store, reads.withTimeLeft(call), of)
+          : undefined,
       // The store charges a USER for larger pages, which would count them twice.
       maxPageSize: caller.role === 'USER' ? 500 : 1_000,
       digestOf: deps.digestOf,

@@ -134,9 +134,9 @@ export function createDataStore(base: DataStoreDeps): DataStore {
 function createAdministration(deps: DataStoreDeps & FindDeps, health: HealthCheck): Administration {
   const { directory, indexes, coordinator, timeouts } = deps;
   return {
-    keyspace({ tenant }, name) {
+    keyspace({ tenant }, name, untilMs = Infinity) {
       const { deadlineMs } = requestTimes({ options: {} }, coordinator.clock, timeouts);
-      return directory.find(tenant, name, deadlineMs);
+      return directory.find(tenant, name, Math.min(deadlineMs, untilMs));
     },
     keyspaces: (caller, options) => listKeyspaces(directory, caller, options),
     createKeyspace: ({ tenant }, name, settings) => directory.create(tenant, name, settings),

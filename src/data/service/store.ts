@@ -488,7 +488,12 @@ export interface Data {
 
 /** Manages and inspects keyspaces, indexes and replicas. */
 export interface Administration extends IndexAdministration {
-  readonly keyspace: (caller: Caller, name: string) => Promise<Keyspace | undefined>;
+  /** A cached definition that is due for a reload is used anyway at `deadlineMs`. Default: after the default timeout. */
+  readonly keyspace: (
+    caller: Caller,
+    name: string,
+    deadlineMs?: number,
+  ) => Promise<Keyspace | undefined>;
   /** With `mayBeStale`, a region that is cut off returns the keyspaces that it last knew instead of failing. */
   readonly keyspaces: (
     caller: Caller,

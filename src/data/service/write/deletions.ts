@@ -177,7 +177,7 @@ async function startRequest(
   name: string,
 ) {
   const { startMs, deadlineMs } = requestTimes(call, clock, timeouts);
-  const keyspace = await store.keyspace(call.caller, name);
+  const keyspace = await store.keyspace(call.caller, name, deadlineMs);
   if (!keyspace) throw keyspaceNotFound(name);
   // The values read here are not part of the response.
   const base: Call = { ...call, responseSize: undefined, bypassesCache: true };

@@ -36,7 +36,7 @@ export function protectStore(deps: AccessDeps): Store {
       storeOf(caller).signQueryCursor(caller, scope, payload),
     openQueryCursor: (caller, scope, cursor) =>
       storeOf(caller).openQueryCursor(caller, scope, cursor),
-    keyspace: (caller, name) => storeOf(caller).keyspace(caller, name),
+    keyspace: (caller, ...rest) => storeOf(caller).keyspace(caller, ...rest),
     readableRecords: async (call, name) => storeOf(call.caller).readableRecords?.(call, name),
     keyspaces: unlessUser(store.keyspaces),
     async createKeyspace(caller, name, settings) {

@@ -49,9 +49,9 @@ export function createUserStore(deps: AccessDeps): UserStore {
   return {
     ...createUserData(deps),
     // Clients need a keyspace's settings to write correctly. The schema hides its rules.
-    keyspace: (caller, name) =>
+    keyspace: (caller, name, deadlineMs) =>
       respond(deps, { caller }, async () => {
-        const keyspace = await store.keyspace(caller, name);
+        const keyspace = await store.keyspace(caller, name, deadlineMs);
         return keyspace && redactKeyspace(keyspace);
       }),
     readableRecords: (call, name) => respond(deps, call, () => readableRecords(deps, call, name)),

@@ -297,6 +297,22 @@ describe('limits', () => {
       expect([idsOf(short), short.hasNextPage]).toEqual([['t00000'], true]);
     }));
 
+  test.each([
+    ['an administrator', admin],
+    ['a user', caller],
+  ])('a query of %s keeps its timeout while the model’s definition is reloaded', (_, asking) =>
+    withRunner(async ({ fill, count, world, services: { clock } }) => {
+      await fill('Task', tasks);
+      await clock.sleep(10_000);
+      world.network.delay = () => 60_000;
+      const startMs = clock.monotonicMs();
+      const hurried = { caller: asking, options: { timeoutMs: 20 } };
+      expect(await failureOf(count({ filter: eq('size', 2) }, hurried))).toMatch(/^[A-Z_]+: /);
+      expect(clock.monotonicMs() - startMs).toBeLessThan(40);
+      world.network.delay = () => 1;
+    }),
+  );
+
   test('only the returned records count toward the response size, and a page ends at its size', () =>
     withRunner(async ({ fill, count, page }) => {
       await fill('Task', tasks);

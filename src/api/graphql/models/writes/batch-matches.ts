@@ -33,7 +33,7 @@ export async function findMatches(
   const { store, principal, clock, admission } = context;
   const startMs = clock.monotonicMs();
   const { deadlineMs } = requestTimes(call, clock, admission.timeouts, maxBatchRecords);
-  const keyspace = await store.keyspace(principal, model.name);
+  const keyspace = await store.keyspace(principal, model.name, deadlineMs);
   if (!keyspace) throw keyspaceNotFound(model.name);
   const level = readLevelFor(keyspace, call.options, 'range');
   const digestOf = (row: Row) => hash('sha256', JSON.stringify(valuesIn(filter, model, row)));
