@@ -11,6 +11,7 @@ import {
   lastWriteWins,
 } from '../../src/replication/causality/convergence.ts';
 import { joinInTurn } from '../../src/replication/repair/join-queue.ts';
+import { StaleTopologyError } from '../../src/replication/replica/replica.ts';
 import { FaultyReplica } from '../support/faulty-replica.ts';
 import { ManualClock } from '../support/manual-clock.ts';
 
@@ -98,6 +99,42 @@ test.each([
     expect(failures).toMatchObject([{ maybeApplied }, { maybeApplied }]);
   },
 );
+
+test('a member that meets a new epoch after its group was cut off reports both', async () => {
+  const request = { convergence: keepSiblings, ref: { ...ref, epoch: 1 } };
+  replica.fate = () => {
+    const { length } = replica.calls('swap');
+    if (length > 2) void replica.inner.raiseFence(2, { deadlineMs: Infinity });
+    return length === 2 ? 'cut' : { afterMs: 10 };
+  };
+  const [, error] = await finish(
+    ...[...'abc'].map((name) =>
+      joinInTurn(
+        clock,
+        replica,
+        { ...request, cell: cellOf(name) },
+        { deadlineMs: clock.monotonicMs() + 2_000 },
+      ).catch((failure) => failure),
+    ),
+  );
+  expect(error).toBeInstanceOf(StaleTopologyError);
+  expect([error.maybeApplied, error.epoch, error.message]).toEqual([
+    true,
+    2,
+    expect.stringContaining('topology'),
+  ]);
+});
+
+test('a join that has almost no time leaves the group alone', async () => {
+  const joins = [join(cellOf('a')), join(cellOf('b')), join(cellOf('c'))];
+  join(cellOf('a'), { timeoutMs: 1 });
+  expect((await finish(...joins)).map(({ tookMs }) => tookMs)).toEqual([10, 20, 20]);
+});
+
+test('only the members that added something have written', async () => {
+  const outcomes = await finish(...[...'aab'].map((name) => join(cellOf(name))));
+  expect(outcomes.map(({ wrote }) => wrote)).toEqual([true, false, true]);
+});
 
 test('a refused ballot is not acknowledged with an ordinary cell, nor does it fail one', async () => {
   await replica.inner.prepare(ref, 9, { deadlineMs: Infinity });

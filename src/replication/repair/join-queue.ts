@@ -26,6 +26,8 @@ interface Group {
 
 /** A join that takes longer probably has a broken connection, which the others need not share. */
 const maxWaitMs = 500;
+/** A join with less time would end a turn at once, and its deadline would then fail its group. */
+const minLeftMs = 50;
 /** A replica's in-flight limit does not count the joins that wait, so those beyond this size do not wait. */
 const maxGroupChars = 1_000_000;
 
@@ -101,10 +103,11 @@ class Turn {
     }
   }
 
-  /** Ends the turn early if necessary, so that the caller keeps at least half of its time. */
-  waitForEnd({ deadlineMs }: SharedJoinOptions): Promise<Cell | undefined> {
+  /** Ends the turn early if necessary, so that the caller keeps half of its time. Returns undefined if it has too little. */
+  waitForEnd({ deadlineMs }: SharedJoinOptions): Promise<Cell | undefined> | undefined {
     const nowMs = this.#clock.monotonicMs();
-    const waitMs = Math.min(maxWaitMs, Math.max(0, deadlineMs - nowMs) / 2);
+    if (deadlineMs - nowMs < minLeftMs) return undefined;
+    const waitMs = Math.min(maxWaitMs, (deadlineMs - nowMs) / 2);
     if (nowMs + waitMs < this.#endsByMs) {
       this.#endsByMs = nowMs + waitMs;
       this.#cancelTimer?.();
@@ -113,11 +116,11 @@ class Turn {
     return (this.#ending ??= Promise.withResolvers()).promise;
   }
 
-  /** Returns undefined if the group is full. */
+  /** Returns undefined if the group is full, or the join cannot wait. */
   addToNext(join: Join): Promise<JoinOutcome> | undefined {
     const chars = (this.#next?.chars ?? 0) + charsOf(join.request.cell);
-    if (chars > maxGroupChars) return undefined;
-    const ended = this.waitForEnd(join.options);
+    const ended = chars <= maxGroupChars && this.waitForEnd(join.options);
+    if (!ended) return undefined;
     if (this.#next) this.#next.joins.push(join);
     else {
       const joins: Joins = [join];
@@ -128,17 +131,21 @@ class Turn {
     }
     this.#next.chars = chars;
     const { joins, outcome } = this.#next;
-    return outcome.catch((error: unknown) => {
-      if (joins.length === 1) throw error;
-      return this.#retryAlone(join, error);
-    });
+    return outcome.then(
+      async (shared) => outcomeFor(join, shared, await ended),
+      (error: unknown) => {
+        if (joins.length === 1) throw error;
+        return this.#retryAlone(join, error);
+      },
+    );
   }
 
   /** The group may have failed for another member's reason, such as a shorter deadline. */
   async #retryAlone({ request, options }: Join, groupError: unknown): Promise<JoinOutcome> {
     if (this.#clock.monotonicMs() >= options.deadlineMs) throw groupError;
     return joinInto(this.#store, request, options).catch((error: unknown) => {
-      throw groupError instanceof ReplicaError && groupError.maybeApplied ? groupError : error;
+      const isUncertain = groupError instanceof ReplicaError && groupError.maybeApplied;
+      throw isUncertain && error instanceof ReplicaError ? asMaybeApplied(error) : error;
     });
   }
 
@@ -167,4 +174,16 @@ function combine(joins: Joins, stored: Cell | undefined): Join {
       listsCheckedFor: least(({ listsCheckedFor = Infinity }) => listsCheckedFor),
     },
   };
+}
+
+/** The group's swap wrote nothing for a member whose versions the replica already had. */
+function outcomeFor({ request }: Join, shared: JoinOutcome, before: Cell | undefined): JoinOutcome {
+  const wasHeld = before && request.convergence.reflects(before, request.cell.context);
+  return wasHeld && shared.status === 'joined' ? { ...shared, wrote: false } : shared;
+}
+
+/** Keeps the error's class, on which callers act. It copies the error, because a whole batch can share it. */
+function asMaybeApplied(error: ReplicaError): ReplicaError {
+  const copy = Object.create(error) as ReplicaError;
+  return Object.assign(copy, { maybeApplied: true });
 }
