@@ -1,7 +1,11 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { systemClock as clock } from '../../src/base/runtime/clock.ts';
 import { deadlineIn } from '../../src/base/runtime/deadline.ts';
-import { createLwwCell, lastWriteWins } from '../../src/replication/causality/convergence.ts';
+import {
+  createLwwCell,
+  keepSiblings,
+  lastWriteWins,
+} from '../../src/replication/causality/convergence.ts';
 import { withIdempotencyRecord } from '../../src/replication/coordinator/write/change.ts';
 import { joinInto } from '../../src/replication/repair/join-into.ts';
 import { postgresLogScanner } from '../../src/replication/replica/postgres/changes/log-scanner.ts';
@@ -96,6 +100,36 @@ test('another incarnation and trimmed rows are gaps', async () => {
     keys: rest,
   });
 });
+
+test.each([
+  ['last-write-wins', lastWriteWins],
+  ['siblings', keepSiblings],
+])(
+  'a new %s row has the record of a write whose version it never held',
+  async (key, convergence) => {
+    const from = await cut();
+    const [first, second] = ['first', 'second'].map((name, index) => {
+      const counter = index + 1;
+      const version = { dot: { actor: 'a', counter }, writtenAtUs: counter, value: '1' };
+      const cell = createLwwCell({ ...version, writeId: `retryable-${name}-f` });
+      return withIdempotencyRecord(
+        cell,
+        { retryable: { id: `retryable-${name}`, fingerprint: 'f' } },
+        counter,
+      );
+    });
+    const request = {
+      ref: { ...keyspaces[0], key },
+      convergence,
+      cell: convergence.join(first, second),
+    };
+    await joinInto(replica, request, deadlineIn(clock, 20_000));
+    const { rows } = await scan({ from, to: await cut() });
+    expect(rows.map(({ cell }) => [...(cell.outcomes?.keys() ?? [])])).toEqual([
+      ['retryable-first'],
+    ]);
+  },
+);
 
 test('a row has the records of the last-write-wins writes that lost on arrival, and no other', async () => {
   const from = await cut();

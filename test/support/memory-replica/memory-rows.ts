@@ -73,11 +73,11 @@ export function toLogged(cell: Cell): Cell {
 }
 
 /** Like `toLogged`, for a write. Matches `orLostRecords` in Postgres. */
-export function toLoggedWrite({ cell, stamp }: MemoryRow, before?: MemoryRow): Cell {
+export function toLoggedWrite({ cell }: MemoryRow, before?: MemoryRow): Cell {
   const logged = toLogged(cell);
-  if (logged.outcomes || stamp === '') return logged;
+  if (logged.outcomes) return logged;
   const outcomes = lostRecords(before?.cell, cell);
-  return before && outcomes.size > 0 ? { ...logged, outcomes } : logged;
+  return outcomes.size > 0 ? { ...logged, outcomes } : logged;
 }
 
 /** Matches the trigger `quorate_index_update`. */

@@ -58,6 +58,7 @@ import { intentsKind } from './calls/intent-calls.ts';
 import { historyKind } from './calls/history-calls.ts';
 import { listedPollKind, pollKind } from './calls/poll-calls.ts';
 import { deadCellsKind, retireKind } from './calls/retirement-calls.ts';
+import { lostRecords } from '../../causality/lost-records.ts';
 import { MigrationGate } from './migration-gate.ts';
 import { PostgresBarrier } from './postgres-barrier.ts';
 import { PostgresIdentity } from './postgres-identity.ts';
@@ -170,16 +171,19 @@ export class PostgresReplica implements Replica {
     const call = { ref, request, next, stamp, terms, deadlineMs, applyByMs };
     const kind = terms ? this.#kinds.indexedSwap : this.#kinds.swap;
     const swap = () => this.#write(call, kind, this.#kinds.shrinkingSwap);
-    if (isPlainAccept(request)) {
+    // The cheaper statements cannot log these.
+    const hasLostRecords = lostRecords(request.previous, next).size > 0;
+    if (!hasLostRecords && isPlainAccept(request)) {
       const accept = this.#acceptKinds[terms ? 'indexed' : 'plain'];
       return this.#writes.call(accept, call, deadlineMs).then((done) => done ?? swap());
     }
-    const swapping = isPlainInsert(request)
-      ? this.#writes
-          .call(this.#insertKinds[terms ? 'indexed' : 'plain'], call, deadlineMs)
-          .catch(ignoreStrayEntry)
-          .then((done) => done ?? swap())
-      : swap();
+    const swapping =
+      !hasLostRecords && isPlainInsert(request)
+        ? this.#writes
+            .call(this.#insertKinds[terms ? 'indexed' : 'plain'], call, deadlineMs)
+            .catch(ignoreStrayEntry)
+            .then((done) => done ?? swap())
+        : swap();
     if (request.mintedBy === undefined) return swapping;
     return swapping.catch(async (error: unknown) => {
       // The incarnation may have changed on an open connection. Refresh it before the next dot is minted.

@@ -21,8 +21,8 @@ async function open(settings) {
       await expect(bench.run(send())).rejects.toMatchObject({ code: 'WRITE_UNCERTAIN' });
       for (const holder of holders) holder.all(holder === holders[0] ? 'down' : undefined);
     },
-    async replayed() {
-      holders[0].fate = (call) => (call === 'swap' ? 'refuse' : undefined);
+    async replayed(fault) {
+      holders[0].fate = (call) => fault ?? (call === 'swap' ? 'refuse' : undefined);
       await bench.clock.advance(5_000);
       const { atMs } = await bench.run(site.mark());
       return bench.run(site.backUpAt(base, atMs));
@@ -61,6 +61,29 @@ test.each([
     const restored = await restore(await replayed());
     for (const n of [0, 1, 2, 3, 4, 23]) await restored.run(put(restored, n, level));
     expect(await valuesAt(restored)).toEqual(['24']);
+  },
+);
+
+test.each(['SIBLINGS', 'MERGE'])(
+  'in a %s keyspace, a retry changes nothing although only a lost replica logged its version',
+  async (conflicts) => {
+    const { bench, holders, replayed } = await open({ conflicts });
+    const [minter, ...others] = holders;
+    for (const holder of holders) holder.only(holder === minter ? 'hint' : 'swap', 'refuse');
+    await expect(bench.run(put(bench, 1, 'QUORUM'))).rejects.toThrow('may or may not');
+    await bench.run(bench.store.put(me, { ...at, value: '2', overwrite: true }, { level: 'ONE' }));
+    await bench.quiet();
+    // The others receive the first write only as the past of the second.
+    for (const other of others) other.all(undefined);
+    await bench.clock.advance(5_000);
+    expect(await valuesAt(bench)).toEqual(['2']);
+    const logged = holders.map(({ inner }) =>
+      inner.changes.filter(({ ref }) => ref.key === at.key),
+    );
+    expect(logged.map(({ length }) => length)).toEqual([2, 1, 1]);
+    const restored = await restore(await replayed('down'));
+    await restored.run(put(restored, 1, 'QUORUM'));
+    expect(await valuesAt(restored)).toEqual(['2']);
   },
 );
 

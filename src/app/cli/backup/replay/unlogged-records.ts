@@ -3,6 +3,7 @@ import { AttemptLinker } from '../../../../replication/causality/attempt-linker.
 import {
   ballotOf,
   latestUs,
+  ordinaryPart,
   type Cell,
   type Sibling,
 } from '../../../../replication/causality/cell.ts';
@@ -113,14 +114,19 @@ export function withRetryRecords(
   const isApplied = ({ dot: { actor, counter } }: Sibling): boolean =>
     actor === PI ? ancestors.has(counter) : reflects(state, new Map([[actor, counter]]));
   const records = new Map(state.outcomes);
-  for (const version of outlines.flatMap(({ siblings }) => siblings).filter(isApplied)) {
-    const { dot, lineage = [], writtenAtUs: atUs } = version;
-    for (const earlier of lineage) ancestors.add(earlier);
-    const result = { applied: true, atUs, ...(dot.actor === PI && { ballot: ballotOf(state) }) };
-    for (const writeId of atUs >= sinceUs ? retryableIdsOf(version) : []) {
-      const { id, fingerprint } = parseRetryableId(writeId);
-      const record = { fingerprint, ...result };
-      if (!outranks(records.get(id), record)) records.set(id, record);
+  const add = (id: string, record: OutcomeRecord): void => {
+    if (record.atUs >= sinceUs && !outranks(records.get(id), record)) records.set(id, record);
+  };
+  for (const outline of outlines) {
+    if (outline.outcomes && reflects(state, ordinaryPart(outline).context))
+      for (const [id, { fingerprint, applied, atUs }] of outline.outcomes)
+        add(id, { fingerprint, applied, atUs });
+    for (const version of outline.siblings.values().filter(isApplied)) {
+      const { dot, lineage = [], writtenAtUs: atUs } = version;
+      for (const earlier of lineage) ancestors.add(earlier);
+      const result = { applied: true, atUs, ...(dot.actor === PI && { ballot: ballotOf(state) }) };
+      for (const { id, fingerprint } of retryableIdsOf(version).map(parseRetryableId))
+        add(id, { fingerprint, ...result });
     }
   }
   const outcomes = mergeOutcomes(records, noOutcomes, latestUs(state.context));

@@ -196,8 +196,8 @@ export function isLockSwap({ request: { previous, next } }: SwapCall): boolean {
 }
 
 function lostRecordsColumn(calls: readonly SwapCall[]): readonly string[] {
-  const texts = calls.map(({ stamp, request, next }) =>
-    stamp === '' ? '' : encodeOutcomes(lostRecords(request.previous, next)),
+  const texts = calls.map(({ request, next }) =>
+    encodeOutcomes(lostRecords(request.previous, next)),
   );
   return texts.some((text) => text !== '') ? texts : [];
 }

@@ -54,9 +54,11 @@ const floor = 'case when i.accepts then i.promise_floor else 0 end';
 const isAppend = `ascii(i.siblings) = ascii(',')`;
 /** Cuts by bytes, because `left` would scan every character twice. */
 const withoutClosingBracket = `convert_from(substring(convert_to(c.siblings, getdatabaseencoding()) from 1 for octet_length(c.siblings) - 1), getdatabaseencoding())`;
+/** An inserted row cannot return the position of its call. */
+const callOfWritten = `coalesce(nullif(n, 0), (select i.n from calls i where (i.tenant, i.keyspace, i.key) = (w.tenant, w.keyspace, w.key)))`;
 /** `lost` is an array with the `lostRecords` of each call. It is empty if no call has any. */
 const orLostRecords = (lost: string): string =>
-  `coalesce(nullif(${loggedOutcomes}, ''), (${lost}::text[])[n], '')`;
+  `coalesce(nullif(${loggedOutcomes}, ''), case when cardinality(${lost}::text[]) > 0 then (${lost}::text[])[${callOfWritten}] end, '')`;
 const isSwapPostponed = `(c.digest = i.expected and ${removesTooMuch})`;
 
 /**
