@@ -53,9 +53,11 @@ const selections = [{}, { index: 'byList', equal: ['1'] }].flatMap((args) => [
   { ...args, consistency: 'QUORUM' },
 ]);
 
-test.each(Object.keys(workloads).flatMap((name) => [0, 1].map((down) => [name, down])))(
-  'subscribers that start during %s to a hidden key hear nothing, with %i replicas down',
-  (name, down) =>
+const cases = Object.keys(workloads).flatMap((name) => [0, 1].map((down) => [name, down, 1]));
+
+test.each([...cases, ...[2, 3, 4].map((seed) => ['bursts', 0, seed])])(
+  'subscribers that start during %s to a hidden key hear nothing, with %i replicas down and seed %i',
+  (name, down, seed) =>
     withAccess(
       async ({ world, here, there }) => {
         let count = 0;
@@ -72,6 +74,12 @@ test.each(Object.keys(workloads).flatMap((name) => [0, 1].map((down) => [name, d
         await write(5);
         const takes = await Promise.all(selections.map((args) => follow(here, ada, args)));
         const heard = () => takes.flatMap((take) => take());
+        if (name === 'bursts' && !down) {
+          // Concurrent writes in the first second may be older than the subscription, which needs a gap.
+          await write(5);
+          await world.sleep(2_500);
+          for (const take of takes) expect([[], ['gap'], ['gap', 'gap']]).toContainEqual(take());
+        }
         await write(40);
         expect(heard()).toEqual([]);
         if (!down) return;
@@ -83,5 +91,7 @@ test.each(Object.keys(workloads).flatMap((name) => [0, 1].map((down) => [name, d
         expect(heard()).toEqual([]);
       },
       { rules, conflicts: 'MERGE' },
+      {},
+      { seed },
     ),
 );
