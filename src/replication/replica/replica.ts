@@ -309,6 +309,14 @@ export class NeverSentError extends ReplicaError {
   }
 }
 
+/** The call was not sent, because timeouts have marked the replica DOWN. A short stall can cause that. */
+export class StalledReplicaError extends ReplicaError {
+  constructor(reason: string) {
+    super('DOWN', reason, false);
+    this.name = 'StalledReplicaError';
+  }
+}
+
 /** The server went silent during the handshake. If it responds on other connections, it is busy, not down. */
 export class ConnectTimeoutError extends ReplicaError {
   constructor(connectMs: number) {

@@ -149,6 +149,28 @@ describe.each([
   },
 );
 
+test.each([
+  ['outlasts a stall that marks all replicas DOWN', 'frozen', 3_000, 'OK', 4_100],
+  ['keeps its timeout in a longer stall', 'frozen', 60_000, 'QUORUM_UNAVAILABLE', timeoutMs],
+  ['fails immediately if they refuse connections', 'down', 3_000, 'QUORUM_UNAVAILABLE', 0],
+])('a write that is still probing the replicas %s', async (_, fault, stallMs, expected, maxMs) => {
+  const { bench, holders, send, timed } = await open();
+  for (const replica of holders) replica.all(fault);
+  // The probe ends before the stall does.
+  for (const replica of holders) {
+    const read = replica.read.bind(replica);
+    replica.read = (ref, { deadlineMs }) =>
+      read(ref, { deadlineMs: Math.min(deadlineMs, bench.clock.monotonicMs() + 1_000) });
+  }
+  bench.clock.after(stallMs, () => holders.forEach((replica) => replica.thaw()));
+  const writing = send(put);
+  for (let read = 0; read < 3; read += 1)
+    bench.store.get(me, at, { level: 'ALL', timeoutMs: 600 }).catch(() => undefined);
+  const { code, ms } = await timed(writing);
+  expect(code).toBe(expected);
+  expect(ms).toBeLessThanOrEqual(maxMs);
+});
+
 test('a write at EACH_QUORUM waits for a region whose majority a stall has marked DOWN', async () => {
   const bench = new RegionBench();
   await bench.keyspace(at.keyspace);

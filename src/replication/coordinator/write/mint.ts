@@ -9,6 +9,7 @@ import {
   InFlightLimitError,
   ReplicaError,
   DeadlinePassedError,
+  StalledReplicaError,
   UniqueIndexFenceError,
 } from '../../replica/replica.ts';
 import { withTimeout, withDeadline } from '../../../base/runtime/deadline.ts';
@@ -127,9 +128,20 @@ async function mintInTurn(
       if (result.maybeApplied && !(isFrozen && change.retryable)) return undefined;
       shouldRetry ||= isLate(result) && !isFrozen;
     }
+    shouldRetry ||= isHeldUpByStall(key, plan, tried);
     if (shouldRetry) await waitForReplicas(deps, key, plan);
   }
   return undefined;
+}
+
+/** Other requests' timeouts can mark the replicas DOWN after a write has started, and before its own first call. */
+function isHeldUpByStall(
+  key: PlacedKey,
+  plan: Plan,
+  tried: ReadonlyMap<Target, Attempt<unknown>>,
+): boolean {
+  const hasMetStall = tried.values().some(({ error }) => error instanceof StalledReplicaError);
+  return hasMetStall && !hasEnoughReplicas(key, plan, undefined);
 }
 
 /** If no other replica could take a write over, the frozen one is its last chance. */

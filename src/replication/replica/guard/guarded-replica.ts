@@ -21,6 +21,7 @@ import {
   ConnectTimeoutError,
   ReadOnlyError,
   ReplicaError,
+  StalledReplicaError,
   StaleTopologyError,
   ListFenceError,
   UniqueIndexFenceError,
@@ -74,6 +75,7 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   #isCopy = false;
   #acceptsWrites = true;
   #lastReason = '';
+  #lastFault: ReplicaFault | undefined;
   #lastResponseMs = -Infinity;
   readonly #traffic: Traffic;
   readonly #sizes = new SizeEstimator();
@@ -322,9 +324,11 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
   #rejectIfDown(): Promise<never> | undefined {
     if (this.#health.state !== 'DOWN') return undefined;
     const reason = `the replica is down: ${this.#lastReason}`;
-    return Promise.reject(
-      Object.assign(new ReplicaError('DOWN', reason, false), { replica: this.id }),
-    );
+    const error =
+      this.#lastFault === 'TIMEOUT'
+        ? new StalledReplicaError(reason)
+        : new ReplicaError('DOWN', reason, false);
+    return Promise.reject(Object.assign(error, { replica: this.id }));
   }
 
   /** The limit is the gateway's own, so the failure detector ignores these rejections. */
@@ -382,6 +386,7 @@ export class GuardedReplica extends MaintenanceCalls implements Replica {
       return;
     }
     this.#lastReason = error instanceof Error ? error.message : String(error);
+    this.#lastFault = fault;
     const isLate = (fault === 'TIMEOUT' || error instanceof ConnectTimeoutError) && hasResponded;
     this.#health = observe(this.#health, { ok: false, atMs, fault: isLate ? 'LATE' : fault });
   }
