@@ -8,6 +8,7 @@ import { refIn } from '../../../src/replication/repair/anti-entropy/repair-keysp
 import { toEntry } from '../../../src/data/service/entry.ts';
 import type { Caller, Store } from '../../../src/data/service/store.ts';
 import {
+  cascadeBesideMove,
   editAfterMove,
   importAfterPartialPurge,
   listAcrossSplit,
@@ -334,6 +335,7 @@ export const applicationControls: readonly Control[] = [
   {
     name: 'a cascade deletes a moved task and writes it back',
     ...{ scenario, violation: /^Comment .* is gone .* survives/ },
+    script: cascadeBesideMove,
     defects: writingMovesBack,
   },
   {

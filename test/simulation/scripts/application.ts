@@ -17,6 +17,27 @@ export const listOfOnlyChild: Script = async ({ world }) => {
   await app.insistOnPush('withoutDraft');
 };
 
+/** A task's move has reached one replica when its old board is deleted. Its comment must share its fate. */
+export const cascadeBesideMove: Script = async (stage) => {
+  const { world } = stage;
+  const app = applicationOf(world);
+  const team = new Team(app);
+  const [board, other] = [(await team.add('Board'))!, (await team.add('Board'))!];
+  const task = (await team.add('Task', board))!;
+  await team.add('Comment', task);
+  const [first, second, last] = stage.replicasOf('Task', task.id!);
+  const accepts = [first, second].map((to) => stage.hold({ to, call: 'swap', key: task.id }));
+  await app.client
+    .update({ user: task.owner, level: 'QUORUM' }, task, { boardId: other.id })
+    .attempt(0);
+  await stage.losing({ to: last }, async () => {
+    for (const hold of accepts) hold.lose();
+    await app.insist(app.client.delete({ user: board.owner, level: 'QUORUM' }, board));
+    await world.sleep(10_000);
+  });
+  await app.insistOnPush('withoutDraft');
+};
+
 /** A purge that misses a replica must not leave an edit there that only the deletion hides. */
 export const importAfterPartialPurge: Script = async (stage) => {
   const { world } = stage;
