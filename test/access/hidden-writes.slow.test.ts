@@ -55,7 +55,10 @@ const selections = [{}, { index: 'byList', equal: ['1'] }].flatMap((args) => [
 
 const cases = Object.keys(workloads).flatMap((name) => [0, 1].map((down) => [name, down, 1]));
 
-test.each([...cases, ...[2, 3, 4].map((seed) => ['bursts', 0, seed])])(
+/** With this seed, the first bursts need no gap, so there must be none. */
+const seedWithoutGap = 2;
+
+test.each([...cases, ...[seedWithoutGap, 3, 4].map((seed) => ['bursts', 0, seed])])(
   'subscribers that start during %s to a hidden key hear nothing, with %i replicas down and seed %i',
   (name, down, seed) =>
     withAccess(
@@ -74,7 +77,7 @@ test.each([...cases, ...[2, 3, 4].map((seed) => ['bursts', 0, seed])])(
         await write(5);
         const takes = await Promise.all(selections.map((args) => follow(here, ada, args)));
         const heard = () => takes.flatMap((take) => take());
-        if (name === 'bursts' && !down) {
+        if (name === 'bursts' && !down && seed !== seedWithoutGap) {
           // Concurrent writes in the first second may be older than the subscription, which needs a gap.
           await write(5);
           await world.sleep(2_500);
