@@ -43,6 +43,7 @@ beforeAll(async () => {
         Promise.resolve({ tenant: authorization.slice(7), role: 'ADMIN', credential: 'key' }),
       recheck: () => Promise.resolve(),
       authenticateCached: () => undefined,
+      lastTenantOf: () => undefined,
       isValidCached: () => false,
     },
   });

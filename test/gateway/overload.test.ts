@@ -65,6 +65,7 @@ const byName: GatewayDeps['authenticator'] = {
   },
   recheck: () => Promise.resolve(),
   authenticateCached: () => undefined,
+  lastTenantOf: () => undefined,
   isValidCached: () => false,
 };
 

@@ -61,3 +61,50 @@ test('a burst of requests starts over several ticks, in order', () => {
   while (tasks.length > 0) tasks.shift()();
   expect(started).toEqual(requests);
 });
+
+test("another tenant's request does not wait for the backlog of a flood", () => {
+  const tasks = [];
+  const started = [];
+  const scheduler = new RequestScheduler({
+    endOfTick: (task) => tasks.push(task),
+    monotonicMs: () => 0,
+  });
+  const send = (tenant, n) =>
+    scheduler.schedule(
+      () => started.push({ tenant, n }),
+      () => tenant,
+    );
+  const numbersOf = (name) => started.filter(({ tenant }) => tenant === name).map(({ n }) => n);
+  const flood = Array.from({ length: 9_000 }, (_, n) => n);
+  for (const n of flood) send('heavy', n);
+  tasks.shift()();
+  for (const n of [0, 1, 2]) {
+    send('light', n);
+    tasks.shift()();
+    expect([numbersOf('light').at(-1), started.length]).toEqual([n, 512 * (n + 2)]);
+  }
+  while (tasks.length > 0) tasks.shift()();
+  expect(numbersOf('heavy')).toEqual(flood);
+});
+
+test.each([
+  { connections: 64, expected: { acceptedAfter: 2, endedAfter: 64 + 7 } },
+  { connections: Infinity, expected: { acceptedAfter: undefined, endedAfter: 8 * 33 } },
+])('$connections new connections and an old backlog take turns', ({ connections, expected }) => {
+  const tasks = [];
+  let [nowMs, started] = [0, 0];
+  const scheduler = new RequestScheduler({
+    endOfTick: (task) => tasks.push(task),
+    monotonicMs: () => nowMs,
+  });
+  for (let n = 0; n < 9 * 512; n += 1) scheduler.schedule(() => (started += 1));
+  nowMs = 1_500;
+  tasks.shift()();
+  let [ticks, acceptedAfter] = [0, undefined];
+  for (; tasks.length > 0; ticks += 1) {
+    if (ticks < connections) scheduler.onConnection();
+    if (ticks === connections - 1) acceptedAfter = started / 512;
+    tasks.shift()();
+  }
+  expect({ acceptedAfter, endedAfter: ticks }).toEqual(expected);
+});

@@ -45,6 +45,7 @@ const authenticator: GatewayDeps['authenticator'] = {
   },
   recheck: () => Promise.resolve(),
   authenticateCached: () => undefined,
+  lastTenantOf: () => undefined,
   isValidCached: () => false,
 };
 

@@ -47,6 +47,7 @@ async function start(extensions?: object) {
       },
       recheck: async () => {},
       authenticateCached: () => undefined,
+      lastTenantOf: () => undefined,
       isValidCached: () => true,
     },
     ...(extensions && { extensions }),

@@ -16,6 +16,7 @@ export function principalOf(name: string): Principal {
 export const authenticatorByName: Authenticator = {
   authenticate: async (authorization = '') => principalOf(authorization.replace('Bearer ', '')),
   authenticateCached: () => undefined,
+  lastTenantOf: () => undefined,
   recheck: async () => undefined,
   isValidCached: () => true,
 };

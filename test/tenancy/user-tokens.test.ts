@@ -134,3 +134,24 @@ describe('a token from createUserToken', () => {
     expect(() => issue(gateway, admin, claims, ttlSeconds)).toThrow(message);
   });
 });
+
+test.each(['a stored key', 'a configured key', 'a token'])(
+  'the last tenant of %s is known once it is verified, also while the directory is stale',
+  async (kind) => {
+    const { world, gateway: issuer, admin } = await setUp();
+    const secrets = {
+      'a stored key': (await issuer.tenants.createKey({ tenant: 'shop', role: 'READER' })).secret,
+      'a configured key': 'configured',
+      'a token': issue(issuer, admin, { sub: 'ada' }).token,
+    };
+    const secretHash = createHash('sha256').update('configured').digest('hex');
+    const apiKeys = [{ secretHash, tenant: 'shop', role: 'READER' }];
+    const [gateway, secret] = [openGateway(world, { apiKeys }), secrets[kind]];
+    expect(gateway.lastTenantOf(secret)).toBeUndefined();
+    await gateway.signIn(secret);
+    world.tenantRecords.getFresh = () => undefined;
+    world.apiKeyRecords.getFresh = () => undefined;
+    expect([gateway.cached(secret), gateway.lastTenantOf(secret)]).toEqual([undefined, 'shop']);
+    expect(gateway.lastTenantOf(secret.slice(0, -1))).toBeUndefined();
+  },
+);

@@ -32,6 +32,7 @@ export function openGateway(world, { apiKeys = [], tokens, ...deps } = {}) {
   return {
     tenants,
     cached: (secret) => authenticator.authenticateCached(`Bearer ${secret}`),
+    lastTenantOf: (secret) => authenticator.lastTenantOf(`Bearer ${secret}`),
     signIn(secret) {
       const cached = authenticator.authenticateCached(`Bearer ${secret}`);
       return authenticator.authenticate(`Bearer ${secret}`).catch((error) => {

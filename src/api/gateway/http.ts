@@ -46,7 +46,7 @@ const defaultRequestTimeoutMs = 30_000;
  * health checks and metrics on one port.
  */
 export function createGatewayServer(deps: GatewayDeps): GatewayServer {
-  const { log, clock } = deps;
+  const { log, clock, authenticator } = deps;
   const endpoint = createEndpoint(deps);
   let isDraining = false;
   const responses = new OpenResponses();
@@ -69,13 +69,14 @@ export function createGatewayServer(deps: GatewayDeps): GatewayServer {
       response.arrivedMs = arrivals.arrivalOn(request.socket);
       responses.add(response);
       if (isDraining) responses.closeAfter(response);
-      scheduler.schedule(() => {
+      const serve = (): void => {
         route(request, response).catch((error: unknown) => {
           if (!(error instanceof StoreError)) log.error({ err: error }, 'request failed');
           if (response.headersSent) response.destroy();
           else sendReply(response, errorReply(endpoint.publicError(error), 500));
         });
-      });
+      };
+      scheduler.schedule(serve, () => authenticator.lastTenantOf(request.headers.authorization));
     },
   ).on('connection', (socket) => {
     scheduler.onConnection();

@@ -1,11 +1,14 @@
 import type { Clock } from '../../base/runtime/clock.ts';
+import { FlowQueues } from '../../base/runtime/turns.ts';
 
 /** A steady stream of new connections delays requests by this much. */
 const usualDelayMs = 200;
 /** While earlier requests still make the ticks long, that time admits only a few connections. The delay then grows. */
 const [minTicks, maxDelayMs] = [20, 1_000];
-/** A larger cohort would block the event loop. The rest start in the next ticks. */
+/** A larger cohort would block the event loop. The rest form a backlog, and start in the next ticks. */
 const maxCohort = 512;
+/** Between two cohorts of a backlog, at most this many ticks only accept connections. The backlog thus still shrinks. */
+const maxTicksInBacklog = 32;
 const maxBacklog = 10_000;
 
 /**
@@ -17,9 +20,12 @@ const maxBacklog = 10_000;
  * New connections take priority. Node accepts one per tick, and a tick can take 100 ms on a busy gateway, so
  * 30 reconnecting clients would take seconds to get in. Requests are therefore delayed until a tick passes without a
  * new connection, which keeps those ticks short.
+ *
+ * Tenants take turns in the backlog, because a flood's backlog can last longer than another tenant's timeout.
  */
 export class RequestScheduler {
   readonly #clock: Pick<Clock, 'endOfTick' | 'monotonicMs'>;
+  readonly #backlog = new FlowQueues<string | undefined>();
   #cohort: (() => void)[] | undefined;
   #hasAccepted = false;
 
@@ -29,7 +35,7 @@ export class RequestScheduler {
 
   /** True if more requests wait than a gateway could admit. */
   get isFlooded(): boolean {
-    return (this.#cohort?.length ?? 0) > maxBacklog;
+    return (this.#cohort?.length ?? 0) + this.#backlog.size > maxBacklog;
   }
 
   /** Notes a new connection. More may be waiting in the accept queue. */
@@ -38,23 +44,28 @@ export class RequestScheduler {
     this.#cohort ??= this.#startCohort();
   }
 
-  schedule(serve: () => void): void {
-    (this.#cohort ??= this.#startCohort()).push(serve);
+  /** Calls `tenantOf` only for a request that joins the backlog. Those without a known tenant share one turn. */
+  schedule(serve: () => void, tenantOf?: () => string | undefined): void {
+    const cohort = (this.#cohort ??= this.#startCohort());
+    if (cohort.length < maxCohort && this.#backlog.size === 0) cohort.push(serve);
+    else this.#backlog.push(tenantOf?.(), serve);
   }
 
-  #startCohort(): (() => void)[] {
+  #startCohort(maxTicks = Infinity): (() => void)[] {
     const cohort: (() => void)[] = [];
     const startMs = this.#clock.monotonicMs();
     let ticks = 0;
     const check = (): void => {
       const limitMs = ticks++ < minTicks ? maxDelayMs : usualDelayMs;
-      const shouldWait = this.#hasAccepted && this.#clock.monotonicMs() - startMs < limitMs;
+      const shouldWait =
+        this.#hasAccepted && ticks <= maxTicks && this.#clock.monotonicMs() - startMs < limitMs;
       this.#hasAccepted = false;
       if (shouldWait) return this.#clock.endOfTick(check);
-      const starting = cohort.splice(0, maxCohort);
-      if (cohort.length > 0) this.#clock.endOfTick(check);
-      else this.#cohort = undefined;
-      for (const serve of starting) serve();
+      const fromBacklog = Math.min(this.#backlog.size, maxCohort - cohort.length);
+      const hasMore = this.#backlog.size > fromBacklog;
+      this.#cohort = hasMore ? this.#startCohort(maxTicksInBacklog) : undefined;
+      for (const serve of cohort) serve();
+      for (let count = 0; count < fromBacklog; count += 1) this.#backlog.resumeNext();
     };
     this.#clock.endOfTick(check);
     return cohort;

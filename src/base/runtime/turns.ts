@@ -10,10 +10,14 @@ export class FlowQueues<Flow> {
   }
 
   wait(flow: Flow): Promise<void> {
+    return new Promise((resume) => this.push(flow, resume));
+  }
+
+  push(flow: Flow, resume: () => void): void {
     const queue = this.#queues.get(flow) ?? [];
     this.#queues.set(flow, queue);
     this.#size += 1;
-    return new Promise((resume) => queue.push(resume));
+    queue.push(resume);
   }
 
   /** Returns false if nothing waits. */

@@ -18,6 +18,7 @@ export function auditedAuthenticator(inner: Authenticator, audit: AuditLog): Aut
       }
     },
     authenticateCached: (authorization) => inner.authenticateCached(authorization), // a cache miss is not a rejection
+    lastTenantOf: (authorization) => inner.lastTenantOf(authorization),
     recheck: (principal) => inner.recheck(principal),
     isValidCached: (principal) => inner.isValidCached(principal),
   };

@@ -52,8 +52,8 @@ export function looksLikeApiKey(text: string): boolean {
  */
 export class ApiKeys {
   readonly #deps: Deps;
-  /** Prefix and hash of each recently verified key, by secret. */
-  readonly #verified = new LRUCache<string, { prefix: string; hash: string }>({
+  /** Prefix, hash and tenant of each recently verified key, by secret. */
+  readonly #verified = new LRUCache<string, { prefix: string; hash: string; tenant: string }>({
     max: maxVerifiedKeys,
   });
   readonly #lookups: LookupBudget;
@@ -135,7 +135,7 @@ export class ApiKeys {
     if (!record || !timingSafeEqual(Buffer.from(record.hash, 'hex'), hashOf(text)))
       return undefined;
     // The cache is a hash map, so lookup time does not reveal a partly correct secret.
-    this.#verified.set(text, { prefix, hash: record.hash });
+    this.#verified.set(text, { prefix, hash: record.hash, tenant: record.tenant });
     return { prefix, record };
   }
 
@@ -145,6 +145,11 @@ export class ApiKeys {
     if (!verified) return undefined;
     const record = this.#deps.records.getFresh(verified.prefix);
     return record?.hash === verified.hash ? { prefix: verified.prefix, record } : undefined;
+  }
+
+  /** Returns the tenant of a recently verified key, which may no longer be valid. */
+  lastTenantOf(text: string): string | undefined {
+    return this.#verified.peek(text)?.tenant;
   }
 
   /** Returns the current record of a key, without verifying a secret. */

@@ -26,6 +26,11 @@ export interface Authenticator {
   /** Synchronous fast path of `authenticate`. If it returns undefined, call `authenticate`. */
   authenticateCached(authorization: string | undefined): Principal | undefined;
   /**
+   * Returns the name of the tenant for which a credential was last verified. It works while the directory's cache is
+   * stale, and the credential may no longer be valid, so use it only to order work.
+   */
+  lastTenantOf(authorization: string | undefined): string | undefined;
+  /**
    * Revalidates the principal of a long-lived connection. Throws UNAUTHENTICATED if it is no longer valid, or
    * QUORUM_UNAVAILABLE if the directory has been unreachable for too long. An outage of an identity provider is not an
    * error.
@@ -108,6 +113,15 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticato
       if (secret === undefined) return undefined;
       return configured.findCached(secret) ?? stored.findCached(secret);
     },
+
+    lastTenantOf(authorization) {
+      if (authorization === undefined || authorization === '') return anonymousTenant;
+      const fromToken = tokens.peek(authorization);
+      if (fromToken) return tenantNameOf(fromToken.tenant);
+      const secret = parseBearer(authorization);
+      if (secret === undefined) return undefined;
+      return configured.lastTenantOf(secret) ?? stored.lastTenantOf(secret);
+    },
   };
 }
 
@@ -155,6 +169,7 @@ function cachedTokens(validity: ValidityChecks, verify: (token: string) => Promi
     sizeCalculation: (_principal, header) => Math.max(header.length, 512),
   });
   return {
+    peek: (authorization: string) => principals.peek(authorization),
     findCached(authorization: string): Principal | undefined {
       // Skip hashing API keys, which have no dots.
       const principal = authorization.includes('.') ? principals.get(authorization) : undefined;

@@ -10,6 +10,8 @@ export interface CredentialSource {
   find(secret: string): Promise<Principal | undefined>;
   /** Synchronous fast path of `find`. Returns undefined on a cache miss. */
   findCached(secret: string): Principal | undefined;
+  /** See `Authenticator.lastTenantOf`. */
+  lastTenantOf(secret: string): string | undefined;
 }
 
 interface ConfiguredKey {
@@ -45,6 +47,7 @@ export function configuredKeys(
 
   return {
     has: (credential) => credentials.has(credential),
+    lastTenantOf: (secret) => verified.get(secret)?.grant.tenant,
     async find(secret) {
       const key = findKey(secret);
       return key && principalOf(key, await lookup.resolveTenant(key.grant.tenant, true));
@@ -83,6 +86,7 @@ export function directoryKeys(
   }
 
   return {
+    lastTenantOf: (secret) => apiKeys?.lastTenantOf(secret),
     async find(secret) {
       const key = await awaitDirectory(apiKeys?.verify(secret));
       return key && principalOf(key, await lookup.resolveKeyTenant(key.record));

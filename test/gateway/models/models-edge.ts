@@ -10,6 +10,7 @@ const authenticator = {
     return { tenant, role, credential: authorization };
   },
   authenticateCached: () => undefined,
+  lastTenantOf: () => undefined,
   recheck: async () => undefined,
   isValidCached: () => true,
 };
